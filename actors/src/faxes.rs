@@ -2,6 +2,7 @@
 //! program, no call notices.
 
 mod frames;
+mod pipes;
 
 use std::collections::HashMap;
 use std::io;
@@ -12,14 +13,16 @@ use std::time::Duration;
 
 use tandem_callflow::Fax;
 use tandem_media::plan::{MediaPlan, NodePlan};
-use tandem_media::wire::{Samples, Wire};
+use tandem_media::wire::Wire;
 use tandem_state::config::{Message, Object, Taken};
 use tandem_state::{CallId, Party, TenantId};
 use tandem_switching::recording;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::process::{Child, ChildStdin, ChildStdout, Command};
+use tokio::io::AsyncReadExt;
+use tokio::process::{Child, Command};
+use tokio::time::{Instant, timeout};
 
 use self::frames::Frames;
+use self::pipes::Pipes;
 use crate::shared::Shared;
 
 /// The program, beside this one or where programs are.
@@ -34,10 +37,17 @@ const LOOK: Duration = Duration::from_millis(10);
 const LONGEST: Duration = Duration::from_secs(3_600);
 /// A document becomes pages within this time.
 const DRAWN: Duration = Duration::from_secs(60);
+/// A program that does not answer for so long is ended.
+const HANGS: Duration = Duration::from_secs(20);
+/// Octets that are read of the program's report.
+const REPORT_MAX: u64 = 4_096;
+/// Faxes that a node has at once, and those of one tenant: each is a process.
+const AT_ONCE: usize = 200;
+const AT_ONCE_OF_TENANT: usize = 50;
 
 /// The wires of calls that this node has.
 #[derive(Default)]
-pub(crate) struct Faxes(Mutex<HashMap<CallId, Wire>>);
+pub(crate) struct Faxes(Mutex<HashMap<CallId, (TenantId, Wire)>>);
 
 /// Whose it is.
 pub(crate) struct Line {
@@ -52,7 +62,7 @@ impl Faxes {
     pub(crate) fn put_into(&self, plan: &mut MediaPlan, call: CallId) {
         for node in &mut plan.nodes {
             if let NodePlan::Wired { wire, .. } = node {
-                *wire = self.lock().get(&call).cloned();
+                *wire = self.lock().get(&call).map(|(_, wire)| wire.clone());
             }
         }
     }
@@ -62,22 +72,33 @@ impl Faxes {
         self.lock().remove(&call);
     }
 
+    /// Gives a call its wire, if there is room for one more fax.
+    fn admit(&self, tenant: TenantId, call: CallId) -> io::Result<Arc<Frames>> {
+        let mut all = self.lock();
+        if all.len() >= AT_ONCE || all.values().filter(|(of, _)| *of == tenant).count() >= AT_ONCE_OF_TENANT {
+            return Err(io::Error::other("too many faxes at once"));
+        }
+        let wire = Arc::new(Frames::default());
+        all.insert(call, (tenant, Wire(Arc::clone(&wire) as Arc<_>)));
+        Ok(wire)
+    }
+
     fn has(&self, call: CallId) -> bool {
         self.lock().contains_key(&call)
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<CallId, Wire>> {
+    fn lock(&self) -> MutexGuard<'_, HashMap<CallId, (TenantId, Wire)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// The wire is there at once; true, later, if all pages are.
 pub(crate) fn begin(shared: &Arc<Shared>, line: Line, fax: Fax) -> impl Future<Output = bool> + use<> {
-    let (shared, wire) = (Arc::clone(shared), Arc::new(Frames::default()));
-    shared.faxes.lock().insert(line.call, Wire(Arc::clone(&wire) as Arc<_>));
+    let (shared, wire) = (Arc::clone(shared), shared.faxes.admit(line.tenant, line.call));
     async move {
-        let folder = std::env::temp_dir().join(format!("tandem-fax-{}", line.call));
-        let outcome = carry_out(&shared, &line, &fax, &wire, &folder).await;
+        // Not by the call's id: a former owner on this machine may have left a folder.
+        let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", shared.draw()));
+        let outcome = async { carry_out(&shared, &line, &fax, &*wire?, &folder).await }.await;
         let _ = tokio::fs::remove_dir_all(&folder).await;
         match &outcome {
             Ok(()) => metrics::counter!("tandem_faxes_total", "result" => "ok").increment(1),
@@ -114,8 +135,7 @@ async fn carry_out(
         .env_clear();
     let missing = |error: io::Error| io::Error::new(error.kind(), format!("{PROGRAM}: {error}"));
     let mut program = program.spawn().map_err(missing)?;
-    let said = tokio::time::timeout(LONGEST, speak(shared, line.call, wire, &mut program)).await??;
-    tracing::info!(call = %line.call, said, sends, "a fax is over");
+    let said = speak(shared, line.call, wire, &mut program).await?;
     let pages = said.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
     if !sends && pages > 0 {
         take(shared, line, &fax.of, pages, folder).await?;
@@ -138,46 +158,33 @@ async fn draw(shared: &Arc<Shared>, tenant: TenantId, document: &str, folder: &P
     tokio::fs::write(&path, bytes).await?;
     let mut program = Command::new(DRAWS);
     program.arg("-mono").args(PAGES).arg(&path).arg(folder.join("page")).kill_on_drop(true);
-    let drawn = tokio::time::timeout(DRAWN, program.output()).await?;
+    let drawn = timeout(DRAWN, program.output()).await?;
     let drawn = drawn.map_err(|error| io::Error::new(error.kind(), format!("{DRAWS}: {error}")))?;
     if drawn.status.success() { Ok(()) } else { Err(io::Error::other("the document can't be drawn")) }
 }
 
 /// Hands on what is heard and said until the program has done, or the call is over. Gives its last line.
 async fn speak(shared: &Arc<Shared>, call: CallId, wire: &Frames, program: &mut Child) -> io::Result<String> {
-    let pipes = (program.stdin.take(), program.stdout.take(), program.stderr.take());
-    let (Some(mut hears), Some(mut says), Some(tells)) = pipes else {
+    let (Some(input), Some(output), Some(errors)) =
+        (program.stdin.take(), program.stdout.take(), program.stderr.take())
+    else {
         return Err(io::ErrorKind::BrokenPipe.into());
     };
-    'call: while shared.faxes.has(call) {
-        tokio::time::sleep(LOOK).await;
-        while let Some(heard) = wire.heard() {
-            match answered(&heard, &mut hears, &mut says).await {
-                Ok(said) => wire.say(said),
-                // It has done.
-                Err(_) => break 'call,
-            }
+    let (mut pipes, until) = (Pipes::new(input, output), Instant::now() + LONGEST);
+    while shared.faxes.has(call) && Instant::now() < until {
+        if !matches!(timeout(HANGS, pipes.exchange(wire)).await, Ok(Ok(()))) {
+            break;
         }
+        tokio::time::sleep(LOOK).await;
     }
-    drop(hears);
-    let mut lines = BufReader::new(tells).lines();
-    let mut last = "failed 0 it said nothing".to_owned();
-    while let Some(line) = lines.next_line().await? {
-        last = line;
-    }
-    Ok(last)
-}
-
-async fn answered(heard: &Samples, hears: &mut ChildStdin, says: &mut ChildStdout) -> io::Result<Samples> {
-    let octets: Vec<u8> = heard.iter().flat_map(|sample| sample.to_ne_bytes()).collect();
-    hears.write_all(&octets).await?;
-    let mut answer = octets;
-    says.read_exact(&mut answer).await?;
-    let mut said = [0; tandem_media::node::FRAME];
-    said.iter_mut().zip(answer.chunks_exact(2)).for_each(|(sample, pair)| {
-        *sample = pair.try_into().map_or(0, i16::from_ne_bytes);
-    });
-    Ok(said)
+    let by = if pipes.had_t38 { "T.38" } else { "G.711" };
+    drop(pipes);
+    let mut report = Vec::new();
+    timeout(HANGS, errors.take(REPORT_MAX).read_to_end(&mut report)).await??;
+    let report = String::from_utf8_lossy(&report);
+    let said = report.lines().last().unwrap_or("failed 0 it said nothing");
+    tracing::info!(%call, said, by, "a fax is over");
+    Ok(said.to_owned())
 }
 
 /// What came becomes a message, also where the line broke behind the first pages.
@@ -203,4 +210,19 @@ async fn take(shared: &Arc<Shared>, line: &Line, of: &str, pages: u32, folder: &
     let (principal, key, command) = kept.ok_or_else(|| io::Error::other("its tenant is gone"))?;
     let committed = shared.cluster.propose(principal, Some(key), command).await.map_err(io::Error::other)?;
     committed.outcome.map(drop).map_err(|refusal| io::Error::other(refusal.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_tenant_can_not_take_all_faxes_of_a_node() {
+        let faxes = Faxes::default();
+        let admitted = |tenant: u32| {
+            let calls = (0..100).map(|call| CallId(u128::from(tenant * 100 + call)));
+            calls.filter(|call| faxes.admit(TenantId(tenant), *call).is_ok()).count()
+        };
+        assert_eq!([1, 2, 3, 4, 5].map(admitted), [50, 50, 50, 50, 0]);
+    }
 }

@@ -6,4 +6,4 @@ if ! command -v cargo >/dev/null 2>&1; then
     echo "install: no cargo; install Rust first: https://rustup.rs" >&2
     exit 1
 fi
-exec "$here/apt.sh" gcc=cc libc6-dev=- cmake=cmake libspandsp-dev=- libtiff-dev=-
+exec "$here/apt.sh" gcc=cc libc6-dev=- cmake=cmake libspandsp-dev=- libtiff-dev=- libseccomp-dev=-

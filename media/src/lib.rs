@@ -25,6 +25,7 @@ pub mod rtcp;
 pub mod sound;
 pub mod srtp;
 pub mod stream;
+pub mod udptl;
 pub mod wire;
 
 pub use plan::{EndId, EndPlan, Link, MediaPlan};

@@ -17,6 +17,7 @@ use std::collections::VecDeque;
 use std::fmt::Debug;
 
 use crate::plan::{EndId, NodePlan};
+use crate::wire::Wire;
 
 /// Samples in a frame of 20 ms.
 pub const FRAME: usize = 160;
@@ -84,6 +85,11 @@ pub(crate) trait Node: Debug + Send {
         None
     }
 
+    /// The end whose datagrams it exchanges with a program, and the wire to that program.
+    fn datagram_wire(&self) -> Option<(EndId, &Wire)> {
+        None
+    }
+
     /// Itself, if it takes part in a [room](crate::room).
     fn seat(&mut self) -> Option<&mut seat::Seat> {
         None
@@ -110,7 +116,7 @@ pub(crate) fn new(plan: &NodePlan) -> Box<dyn Node> {
         NodePlan::Conversation { of, recording } => {
             Box::new(conversation::Conversation::new(*of, *recording))
         }
-        NodePlan::Wired { end, wire } => Box::new(wired::Wired::new(*end, wire.clone())),
+        NodePlan::Wired { end, wire, t38 } => Box::new(wired::Wired::new(*end, wire.clone(), *t38)),
         NodePlan::Recorder { of, recording } => Box::new(recorder::Recorder::new(*of, *recording)),
     }
 }

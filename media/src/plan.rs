@@ -7,7 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use crate::wire::Wire;
+use crate::wire::{T38, Wire};
 
 /// One end of a session: the index that the session gave it when its ports were opened, counted from 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -146,6 +146,8 @@ pub enum NodePlan {
         end: EndId,
         /// By this. Who makes the plan leaves it out, who hands it to the session puts it in.
         wire: Option<Wire>,
+        /// Datagrams pass instead of sound.
+        t38: Option<T38>,
     },
     /// Records what the far party says.
     Recorder {

@@ -61,6 +61,15 @@ pub struct Forward {
     pub to: SocketAddr,
 }
 
+/// Where a datagram goes that is no RTP.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Passed {
+    /// To another far party.
+    On(Forward),
+    /// A program beside the session has it.
+    ToWire,
+}
+
 /// Send the first `len` octets of the output buffer as RTCP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rtcp {
@@ -184,17 +193,18 @@ impl Relay {
         self.end(end).is_some_and(|end| end.carries == Carries::Datagrams)
     }
 
-    /// Takes a datagram that is no RTP: it goes on as it is.
-    pub fn pass(&mut self, now_us: u64, end: EndId, from: SocketAddr, datagram: &[u8]) -> Option<Forward> {
-        let source = self.end_mut(end)?;
-        if !source.admit_datagram(now_us, from, datagram) {
+    /// Takes a datagram that is no RTP: it goes on as it is. `None`: it is dropped.
+    pub fn pass(&mut self, now_us: u64, end: EndId, from: SocketAddr, datagram: &[u8]) -> Option<Passed> {
+        if !self.end_mut(end)?.admit_datagram(now_us, from, datagram) {
             return None;
         }
-        let (sink, _) = source.sinks.first()?;
-        let sink = *sink;
         self.last_heard_us = Some(now_us);
-        let to = self.end(sink).filter(|sink| sink.carries == Carries::Datagrams)?.target()?;
-        Some(Forward { end: sink, to })
+        if self.have_wire_hear(end, datagram) {
+            return Some(Passed::ToWire);
+        }
+        let (sink, _) = self.end(end)?.sinks.first()?;
+        let to = self.end(*sink).filter(|sink| sink.carries == Carries::Datagrams)?.target()?;
+        Some(Passed::On(Forward { end: *sink, to }))
     }
 
     /// Opens what came to an end, in place; gives how long it is then. What is not encrypted there stays as it is; `None`: it is not the far

@@ -8,10 +8,28 @@ use crate::node::FRAME;
 /// 20 ms at 8 kHz.
 pub type Samples = [i16; FRAME];
 
-/// Who is at the far end of a wire.
+/// What was agreed for a fax that goes by T.38.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct T38 {
+    /// The fastest modem, in bits a second.
+    pub bit_rate: u16,
+    /// Datagrams repeat earlier packets up to this length, in octets.
+    pub datagram_max: u16,
+}
+
+/// The program's end of a wire. Media workers call it, so nothing here may wait or allocate.
 pub trait Speaks: Debug + Send + Sync {
-    /// He has heard this, and says what is next; `None`: nothing is there yet. It must not wait for anything.
+    /// Takes 20 ms of sound, and gives the next 20 ms; `None`: nothing is there yet.
     fn pass(&self, heard: Samples) -> Option<Samples>;
+
+    /// 20 ms have passed in which datagrams took the place of sound.
+    fn tick(&self, agreed: T38);
+
+    /// Takes a datagram of the far party.
+    fn hear_datagram(&self, datagram: &[u8]);
+
+    /// Writes its next datagram into `out`, and gives the length.
+    fn next_datagram(&self, out: &mut [u8]) -> Option<usize>;
 }
 
 /// To one of these; a copy leads there too.

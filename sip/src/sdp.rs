@@ -8,6 +8,7 @@ mod media;
 pub mod own;
 mod parse;
 pub mod relay;
+pub mod t38;
 pub mod webrtc;
 
 use std::fmt;

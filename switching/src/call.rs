@@ -15,6 +15,7 @@ mod dial;
 mod end;
 mod endpoint;
 mod exchange;
+mod fax;
 mod fork;
 mod given_up;
 mod heard;

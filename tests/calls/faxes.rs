@@ -1,17 +1,22 @@
-//! Faxes between two tenants, each of whose machines is the switch's own.
+//! Faxes by sound and by T.38. Both machines are the switch's own: Debian has no other that speaks SIP.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::eventually;
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::Phone;
-use serde_json::json;
+use serde_json::{Value, json};
+use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use tandem_phones::message::Message;
 
 /// Two pages: a black field at the top left of the first, at the bottom right of the second.
 const LETTER: &str = include_str!("../data/letter.pdf");
+/// The letter takes a fifth of this.
+const FAXED: Duration = Duration::from_secs(120);
 /// Dots of a page as it is compared.
 const ACROSS: usize = 20;
 const DOWN: usize = 28;
@@ -36,37 +41,22 @@ fn quarters(pdf: &Path, page: u8) -> [f64; 4] {
     dark.map(|dark| dark * 4.0 / (ACROSS * DOWN) as f64)
 }
 
-#[test]
-fn a_letter_goes_by_fax_and_comes_as_a_message_and_by_e_mail() {
-    let demo = Demo::start(149);
-    let (desk, office) = (demo.account(), demo.account_of("globex", "101"));
-    let server = MailServer::start("faxes");
-    let config = json!({
-        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "fax@provider.example"}],
-        "tenants": [
-            {"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": desk.number}}]},
-            {"name": "globex", "numbers": [{"number": "+442079460000", "to": {"flow": "fax"}}],
-             "extensions": [{"number": office.number, "email": "office@globex.example"}],
-             "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": office.number}}}}]},
-        ],
-    });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+fn put(demo: &Demo, method: &str, path: &str, body: &str) {
+    let (code, text) = demo.ask(1, method, path, body).expect("the node answers");
     assert_eq!(code, 200, "{text}");
-    let (code, text) =
-        demo.ask(1, "PUT", "/v1/tenants/acme/objects/letter", LETTER).expect("the node answers");
-    assert_eq!(code, 200, "{text}");
-    let fax = json!({"calls": "+442079460000", "to": {"fax": "letter"}, "by": desk.number});
-    let (code, text) = demo
-        .ask(1, "PUT", "/v1/tenants/acme/appointments/offer", &fax.to_string())
-        .expect("the node answers");
-    assert_eq!(code, 200, "{text}");
+}
 
-    let messages = "/v1/tenants/globex/messages";
-    let message = eventually(Duration::from_secs(120), "the fax is there", || {
-        demo.items(3, messages).into_iter().next()
-    });
-    assert_eq!((&message["pages"], &message["extension"]), (&json!(2), &json!(office.number)), "{message}");
-    assert_eq!(message["from"], "+442075866660", "{message}");
+fn send_letter(demo: &Demo, by: &str, to: &str) {
+    put(demo, "PUT", "/v1/tenants/acme/objects/letter", LETTER);
+    let fax = json!({"calls": to, "to": {"fax": "letter"}, "by": by});
+    put(demo, "PUT", "/v1/tenants/acme/appointments/offer", &fax.to_string());
+}
+
+/// The tenant's first message, which has to look like the letter.
+fn await_letter(demo: &Demo, tenant: &str) -> Value {
+    let messages = format!("/v1/tenants/{tenant}/messages");
+    let message = eventually(FAXED, "the fax is there", || demo.items(3, &messages).into_iter().next());
+    assert_eq!(message["pages"], 2, "{message}");
     let came = demo.dir.join("came.pdf");
     let id = message["id"].as_str().expect("an id");
     std::fs::write(&came, demo.bytes(3, &format!("{messages}/{id}/sound"))).expect("a file");
@@ -77,6 +67,39 @@ fn a_letter_goes_by_fax_and_comes_as_a_message_and_by_e_mail() {
         let is_same = sent.iter().zip(came).all(|(sent, came)| (sent - came).abs() < 0.05);
         assert!(is_same, "page {page}: {came:?}, not {sent:?}");
     }
+    message
+}
+
+#[test]
+fn a_letter_goes_by_t38_and_comes_as_a_message_and_by_e_mail() {
+    between_tenants(&Demo::start(149), "T.38");
+}
+
+#[test]
+fn a_letter_goes_by_sound_where_the_receiver_wants_no_t38() {
+    between_tenants(&Demo::start(153), "G.711");
+}
+
+fn between_tenants(demo: &Demo, by: &str) {
+    let (desk, office) = (demo.account(), demo.account_of("globex", "101"));
+    let server = MailServer::start(&format!("faxes-{by}"));
+    let config = json!({
+        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "fax@provider.example"}],
+        "tenants": [
+            {"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": desk.number}}]},
+            {"name": "globex", "numbers": [{"number": "+442079460000", "to": {"flow": "fax"}}],
+             "extensions": [{"number": office.number, "email": "office@globex.example"}],
+             "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": office.number, "g711_only": by == "G.711"}}}}]},
+        ],
+    });
+    put(demo, "POST", "/v1/config", &config.to_string());
+    send_letter(demo, &desk.number, "+442079460000");
+    let message = await_letter(demo, "globex");
+    assert_eq!((&message["from"], &message["extension"]), (&json!("+442075866660"), &json!(office.number)));
+    let logs =
+        (1..=3).filter_map(|node| std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log"))).ok());
+    let logs: String = logs.collect();
+    assert!(logs.lines().any(|line| line.contains("a fax is over") && line.contains(by)), "{logs}");
     eventually(Duration::from_secs(30), "its sender knows that it went through", || {
         demo.items(1, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
@@ -91,19 +114,89 @@ fn a_letter_goes_by_fax_and_comes_as_a_message_and_by_e_mail() {
     );
 }
 
+/// Number 600 leads to this step.
+fn take_faxes(demo: &Demo, step: &Value) {
+    let config = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "fax"}}],
+        "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": step}}}]}]});
+    put(demo, "POST", "/v1/config", &config.to_string());
+}
+
+/// The description of a gateway that speaks T.38 at 9,600 bit/s.
+fn t38_of(gateway: &Phone) -> String {
+    let sdp = gateway.sdp("sendrecv");
+    let (session, _) = sdp.split_once("m=audio").expect("a line for sound");
+    format!(
+        "{session}m=image {} udptl t38\r\na=T38FaxVersion:0\r\na=T38MaxBitRate:9600\r\n",
+        gateway.audio().port()
+    )
+}
+
+/// A gateway's socket, which sends to where the switch has said.
+fn socket_of(gateway: &Phone, told: &Message) -> UdpSocket {
+    let text = String::from_utf8_lossy(&told.to_bytes()).into_owned();
+    let after =
+        |start| text.split_once(start).and_then(|(_, rest)| rest.split_whitespace().next()).expect(start);
+    let to: SocketAddr = format!("{}:{}", after("c=IN IP4 "), after("m=image ")).parse().expect("an address");
+    let socket = UdpSocket::bind(gateway.audio()).expect("the gateway's port");
+    socket.connect(to).expect("a route");
+    socket.set_read_timeout(Some(Duration::from_millis(100))).expect("a timeout");
+    socket
+}
+
+/// Passes datagrams on, and loses two in a row of every ten.
+fn carry_badly(from: &UdpSocket, to: &UdpSocket, is_over: &AtomicBool) {
+    let (mut buffer, mut count, until) = ([0; 2048], 0, Instant::now() + FAXED);
+    while !is_over.load(Ordering::Relaxed) && Instant::now() < until {
+        let Ok(len) = from.recv(&mut buffer) else { continue };
+        count += 1;
+        if count % 10 >= 2 {
+            let _ = to.send(&buffer[..len]);
+        }
+    }
+}
+
 #[test]
-fn a_machine_that_wants_to_go_on_without_sound_goes_on_with_it() {
+fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_session() {
+    let demo = Demo::start(154);
+    let (a, b) = (demo.account(), demo.account());
+    take_faxes(&demo, &json!({"of": b.number}));
+    let (mut called, mut calling) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 1));
+    send_letter(&demo, &b.number, &a.number);
+    let mut sent = called.incoming();
+    called.answer(&mut sent, 200, "OK");
+    called.acknowledged(&sent);
+    let mut taken = calling.call("600");
+    calling.expect(&mut taken, 200);
+
+    let mut offer = calling.incoming();
+    offer.leg = taken.leg.clone();
+    let receiver = socket_of(&calling, &offer.invite);
+    calling.answer_with(&mut offer, &t38_of(&calling));
+    called.propose(&mut sent, &t38_of(&called));
+    let answer = called.expect(&mut sent, 200);
+    let sender = socket_of(&called, &answer);
+
+    let is_over = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        scope.spawn(|| carry_badly(&sender, &receiver, &is_over));
+        scope.spawn(|| carry_badly(&receiver, &sender, &is_over));
+        assert!(!calling.hears("BYE", Duration::from_secs(10)));
+        calling.propose(&mut taken, &t38_of(&calling));
+        calling.expect(&mut taken, 200);
+        await_letter(&demo, "acme");
+        is_over.store(true, Ordering::Relaxed);
+    });
+}
+
+#[test]
+fn a_step_that_wants_no_t38_refuses_it_and_the_call_goes_on() {
     let demo = Demo::start(151);
     let (a, b) = (demo.account(), demo.account());
-    let config = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "fax"}}],
-        "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": b.number}}}}]}]});
-    assert_eq!(demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
+    take_faxes(&demo, &json!({"of": b.number, "g711_only": true}));
     let mut machine = Phone::registered(&demo, &a, 1);
     let mut out = machine.call("600");
     machine.expect(&mut out, 200);
-    let sdp = machine.sdp("sendrecv");
-    let (session, _) = sdp.split_once("m=audio").expect("a line for sound");
-    machine.propose(&mut out, &format!("{session}m=image 40000 udptl t38\r\na=T38FaxVersion:0\r\n"));
+    machine.propose(&mut out, &t38_of(&machine));
     machine.expect(&mut out, 488);
     assert_eq!(demo.items(1, "/v1/calls").len(), 1, "the call goes on");
     machine.hang_up(&mut out);

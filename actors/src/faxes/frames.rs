@@ -1,39 +1,79 @@
-//! Frames between a media session and a program, which has a clock of its own.
+//! Sound and datagrams between a media session and a program, which has a clock of its own.
 
 use crossbeam_queue::ArrayQueue;
-use tandem_media::wire::{Samples, Speaks};
+use tandem_media::wire::{Samples, Speaks, T38};
 
-/// Frames that wait at either side at most: a second. The oldest go first.
+/// Frames or datagrams that wait at either side at most: a second of them. The oldest go first.
 const WAITING_MAX: usize = 50;
+/// What one packet of Ethernet holds. Gateways are asked for less, and not all of them listen.
+const DATAGRAM_MAX: usize = 1_472;
 
 /// See the module. The session waits for nobody here.
 #[derive(Debug)]
 pub(super) struct Frames {
-    heard: ArrayQueue<Samples>,
-    said: ArrayQueue<Samples>,
+    pub(super) heard: ArrayQueue<Frame>,
+    pub(super) said: ArrayQueue<Samples>,
+    pub(super) datagrams_heard: ArrayQueue<Datagram>,
+    pub(super) datagrams_said: ArrayQueue<Datagram>,
+}
+
+/// 20 ms on the line.
+#[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "media workers allocate nothing")]
+pub(super) enum Frame {
+    Sound(Samples),
+    Tick(T38),
+}
+
+/// A datagram that needs no allocation.
+#[derive(Debug)]
+pub(super) struct Datagram {
+    octets: [u8; DATAGRAM_MAX],
+    len: usize,
 }
 
 impl Default for Frames {
     fn default() -> Self {
-        Frames { heard: ArrayQueue::new(WAITING_MAX), said: ArrayQueue::new(WAITING_MAX) }
-    }
-}
-
-impl Frames {
-    /// What was heard next, if somebody has not heard it yet.
-    pub(super) fn heard(&self) -> Option<Samples> {
-        self.heard.pop()
-    }
-
-    /// Says something, behind what waits.
-    pub(super) fn say(&self, samples: Samples) {
-        self.said.force_push(samples);
+        Frames {
+            heard: ArrayQueue::new(WAITING_MAX),
+            said: ArrayQueue::new(WAITING_MAX),
+            datagrams_heard: ArrayQueue::new(WAITING_MAX),
+            datagrams_said: ArrayQueue::new(WAITING_MAX),
+        }
     }
 }
 
 impl Speaks for Frames {
     fn pass(&self, heard: Samples) -> Option<Samples> {
-        self.heard.force_push(heard);
+        self.heard.force_push(Frame::Sound(heard));
         self.said.pop()
+    }
+
+    fn tick(&self, agreed: T38) {
+        self.heard.force_push(Frame::Tick(agreed));
+    }
+
+    fn hear_datagram(&self, datagram: &[u8]) {
+        Datagram::put(&self.datagrams_heard, datagram);
+    }
+
+    fn next_datagram(&self, out: &mut [u8]) -> Option<usize> {
+        let datagram = self.datagrams_said.pop()?;
+        out.get_mut(..datagram.len)?.copy_from_slice(datagram.octets());
+        Some(datagram.len)
+    }
+}
+
+impl Datagram {
+    /// Puts a copy behind those that wait, unless it is too long.
+    pub(super) fn put(queue: &ArrayQueue<Datagram>, datagram: &[u8]) {
+        let mut octets = [0; DATAGRAM_MAX];
+        let Some(room) = octets.get_mut(..datagram.len()) else { return };
+        room.copy_from_slice(datagram);
+        queue.force_push(Datagram { octets, len: datagram.len() });
+    }
+
+    pub(super) fn octets(&self) -> &[u8] {
+        self.octets.get(..self.len).unwrap_or_default()
     }
 }

@@ -19,6 +19,10 @@ pub struct Fax {
     #[n(2)]
     #[serde(skip)]
     pub sends: String,
+    /// T.38 is neither offered nor accepted: for carriers whose T.38 does not work.
+    #[n(3, since = 2)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub g711_only: bool,
 }
 
 /// What the log keeps of a fax. One that was under way at a lost node begins anew.

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use super::waiting::Waiting;
 use super::{Event, FRAME, FRAME_US, Frame, Heard, HeardKind, Node};
 use crate::plan::{EndId, NodePlan};
-use crate::wire::Wire;
+use crate::wire::{T38, Wire};
 
 /// Frames that came early wait, up to so many. A machine bears no gap: what is late is waited for.
 const WAITING_MAX: usize = 25;
@@ -17,6 +17,7 @@ const FIRST: usize = 3;
 pub(super) struct Wired {
     end: EndId,
     wire: Option<Wire>,
+    t38: Option<T38>,
     waiting: Waiting,
     /// Frames that are waited for before it goes on.
     missing: usize,
@@ -25,8 +26,14 @@ pub(super) struct Wired {
 }
 
 impl Wired {
-    pub(super) fn new(end: EndId, wire: Option<Wire>) -> Wired {
-        Wired { end, wire, waiting: Waiting::of(WAITING_MAX), missing: FIRST, next_us: None, frames: 0 }
+    pub(super) fn new(end: EndId, wire: Option<Wire>, t38: Option<T38>) -> Wired {
+        Wired { end, wire, t38, waiting: Waiting::of(WAITING_MAX), missing: FIRST, next_us: None, frames: 0 }
+    }
+
+    /// Moves its clock on by one frame, if one is due.
+    fn next_frame(&mut self, now_us: u64) -> Option<()> {
+        let due_us = self.next_us.get_or_insert(now_us);
+        (*due_us <= now_us).then(|| *due_us += FRAME_US)
     }
 
     fn take(&mut self) -> Option<[i16; FRAME]> {
@@ -42,7 +49,11 @@ impl Wired {
 
 impl Node for Wired {
     fn follow(&mut self, plan: &NodePlan) -> bool {
-        matches!(plan, NodePlan::Wired { end, wire } if (*end, wire) == (self.end, &self.wire))
+        *plan == NodePlan::Wired { end: self.end, wire: self.wire.clone(), t38: self.t38 }
+    }
+
+    fn datagram_wire(&self) -> Option<(EndId, &Wire)> {
+        self.t38.and(self.wire.as_ref()).map(|wire| (self.end, wire))
     }
 
     fn hear(&mut self, heard: Heard<'_>, _: &mut VecDeque<Event>) {
@@ -52,11 +63,13 @@ impl Node for Wired {
     }
 
     fn speak(&mut self, now_us: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
-        let due_us = *self.next_us.get_or_insert(now_us);
-        if due_us > now_us {
+        if let Some(agreed) = self.t38 {
+            while self.next_frame(now_us).is_some() {
+                self.wire.iter().for_each(|wire| wire.0.tick(agreed));
+            }
             return None;
         }
-        self.next_us = Some(due_us + FRAME_US);
+        self.next_frame(now_us)?;
         let heard = self.take().unwrap_or([0; FRAME]);
         let samples = self.wire.as_ref().and_then(|wire| wire.0.pass(heard)).unwrap_or([0; FRAME]);
         self.frames = self.frames.wrapping_add(1);
@@ -79,12 +92,20 @@ mod tests {
         fn pass(&self, heard: [i16; FRAME]) -> Option<[i16; FRAME]> {
             Some(heard.map(|sample| sample * 2))
         }
+
+        fn tick(&self, _: T38) {}
+
+        fn hear_datagram(&self, _: &[u8]) {}
+
+        fn next_datagram(&self, _: &mut [u8]) -> Option<usize> {
+            None
+        }
     }
 
     #[test]
     fn a_program_hears_the_far_party_and_speaks_to_it() {
         let mut events = VecDeque::new();
-        let mut node = Wired::new(EndId(0), Some(Wire(Arc::new(Louder))));
+        let mut node = Wired::new(EndId(0), Some(Wire(Arc::new(Louder))), None);
         let mut said = Vec::new();
         for frame in 0..6_u64 {
             let samples = [i16::try_from(frame).unwrap() + 1; FRAME];

@@ -13,6 +13,7 @@ use crate::packet::{self, Header};
 use crate::plan::{Carries, EndId, EndPlan};
 use crate::srtp::Srtp;
 use crate::stream::{IncomingStream, OutgoingStream, StreamSeed};
+use crate::udptl;
 
 /// The state of one end.
 #[derive(Debug)]
@@ -132,6 +133,11 @@ impl End {
     /// Whether a datagram that is no RTP is the far party's. Those of UDPTL begin with their number (T.38 section 9.1).
     pub(super) fn admit_datagram(&mut self, now_us: u64, from: SocketAddr, datagram: &[u8]) -> bool {
         let [high, low, ..] = datagram else { return false };
+        // Sound that was still on its way must not teach us the port of the fax.
+        if packet::read(datagram).is_some() && !udptl::is_valid(datagram) {
+            self.refused.invalid += 1;
+            return false;
+        }
         let sequence = u16::from_be_bytes([*high, *low]);
         let header = Header { marker: false, payload_type: 0, sequence, timestamp: 0, ssrc: 0 };
         let is_his = self.latch.accept(now_us, from, header, || false);

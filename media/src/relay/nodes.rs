@@ -7,7 +7,7 @@ use super::{Fan, Forward, Relay};
 use crate::codec::{CODED_MAX, Coding, Decoder, Encoder};
 use crate::node::{self, Event, FRAME, Heard, HeardKind};
 use crate::packet::{self, HEADER_LEN, Header};
-use crate::plan::{EndId, NodePlan};
+use crate::plan::{Carries, EndId, NodePlan};
 use crate::room::{Room, Rooms};
 use crate::sound::RATE;
 use crate::stream::Source;
@@ -49,7 +49,15 @@ impl Relay {
                 return Some((Forward { end: frame.to, to }, len));
             }
         }
-        None
+        self.nodes.iter().filter_map(|node| node.datagram_wire()).find_map(|(end, wire)| {
+            Some((Forward { end, to: self.end(end)?.target()? }, wire.0.next_datagram(out)?))
+        })
+    }
+
+    /// Hands a datagram to the program that is wired to its end; false if there is none.
+    pub(super) fn have_wire_hear(&self, from: EndId, datagram: &[u8]) -> bool {
+        let mut wires = self.nodes.iter().filter_map(|node| node.datagram_wire());
+        wires.find(|(end, _)| *end == from).inspect(|(_, wire)| wire.0.hear_datagram(datagram)).is_some()
     }
 
     /// Those of its far parties who take part in rooms say there what they have for the next 20 ms.
@@ -148,7 +156,7 @@ impl End {
         out: &mut [u8],
         code: impl FnOnce(&mut End, (u8, Coding), &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
-        let to = self.target()?;
+        let to = self.target().filter(|_| self.carries != Carries::Datagrams)?;
         let (payload_type, coding) = self.payloads.voice()?;
         let length = code(self, (payload_type, coding), out.get_mut(HEADER_LEN..HEADER_LEN + CODED_MAX)?)?;
         let len = HEADER_LEN + length;

@@ -250,8 +250,10 @@ fn a_fax_passes_as_it_is_and_nobody_is_missed_who_only_receives_it() {
     let mut fax = plan();
     fax.ends.iter_mut().for_each(|end| end.carries = Carries::Datagrams);
     relay.apply(0, &fax);
-    let to_bob = Some(Forward { end: B, to: bob() });
+    let to_bob = Some(Passed::On(Forward { end: B, to: bob() }));
     assert!(relay.carries_datagrams(A));
+    let late_sound = [&[0x80, 8][..], &[0xd5; 170]].concat();
+    assert_eq!(relay.pass(0, A, alice(), &late_sound), None);
     assert_eq!(relay.pass(1_000_000, A, alice(), &[0, 1, 6, 0]), to_bob);
     assert_eq!(relay.pass(1_000_000, A, address("203.0.113.5:1"), &[0, 2, 6, 0]), None);
     assert_eq!(relay.pass(1_000_000, A, alice(), &[0]), None);

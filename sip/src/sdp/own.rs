@@ -49,6 +49,11 @@ fn is_it(codec: &Codec, (_, name, clock_rate, channels): &(u8, &str, u32, u8)) -
 
 /// An offer of its own, for who asks for one.
 pub fn offer(session_id: u64, version: u64, address: &str, port: u16) -> Sdp {
+    Sdp { media: vec![line(port)], ..Sdp::new(session_id, version, address) }
+}
+
+/// A line of sound at this port, with all that it speaks.
+pub fn line(port: u16) -> Media {
     let codec = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| Codec {
         payload_type,
         name: name.to_owned(),
@@ -61,7 +66,7 @@ pub fn offer(session_id: u64, version: u64, address: &str, port: u16) -> Sdp {
     let codecs: Vec<Codec> = SPOKEN.into_iter().map(codec).chain([events]).collect();
     let mut line = Media::audio(port, &codecs);
     line.set_direction(Direction::SendRecv);
-    Sdp { media: vec![line], ..Sdp::new(session_id, version, address) }
+    line
 }
 
 #[cfg(test)]

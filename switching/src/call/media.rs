@@ -84,6 +84,20 @@ impl Leg {
         Some(self.say(sdp))
     }
 
+    /// The same inside of its dialog. After `None` all stays as it was.
+    pub(super) fn reply_to(&mut self, offer: Option<Arc<str>>, accepts_t38: bool) -> Option<Arc<str>> {
+        if offer.is_none() && accepts_t38 && self.t38().is_some() {
+            // A refresh of the session must not end a long fax.
+            return self.renewed_offer();
+        }
+        let before = std::mem::replace(&mut self.media.remote, offer);
+        let reply = accepts_t38.then(|| self.answer_t38()).flatten().or_else(|| self.speak());
+        if reply.is_none() {
+            self.media.remote = before;
+        }
+        reply
+    }
+
     /// Our key, in the words of the far end's where that was first.
     pub(super) fn own_crypto(&self) -> Option<Crypto> {
         let MasterKey(key) = self.media.key?;

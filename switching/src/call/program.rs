@@ -14,6 +14,7 @@ use tandem_state::config::{Message as VoiceMessage, Taken};
 use tandem_state::{self as state, CallId, Cause, LegId, LegRecord, NodeId, Party};
 
 use super::asked::name_of;
+use super::fax::Faxing;
 use super::heard::room_of;
 use super::leg::{Hold, Leg, Stage};
 use super::place::Place;
@@ -39,8 +40,8 @@ pub(super) struct Running {
     pub(super) turn: Option<Turn>,
     /// Where he meets others.
     pub(super) seat: Option<Seat>,
-    /// A machine speaks to his.
-    is_wired: bool,
+    /// A fax is under way.
+    pub(super) faxing: Option<Faxing>,
     /// They are at this node.
     pub(super) meets_at: Option<NodeId>,
     /// When the caller was led on to a callflow first, of late, and how often since.
@@ -50,7 +51,7 @@ pub(super) struct Running {
     /// The step is told then.
     wake_ms: Option<u64>,
     /// The caller's phone knows where it is to hear us from.
-    is_heard: bool,
+    pub(super) is_heard: bool,
     /// The log does not know yet how far it has come.
     pub(super) is_news: bool,
     /// Why nobody answered last.
@@ -102,7 +103,7 @@ impl Running {
             is_ringing_heard: true,
             turn: None,
             seat: None,
-            is_wired: false,
+            faxing: None,
             meets_at: None,
             led: (0, 0),
             questions: 0,
@@ -165,7 +166,7 @@ impl Running {
 
     /// What of it the media session has to know.
     fn media(&self) -> (Option<u32>, Option<u128>, Option<Seat>, bool) {
-        (self.clip.as_ref().map(|clip| clip.id), self.recording, self.seat.clone(), self.is_wired)
+        (self.clip.as_ref().map(|clip| clip.id), self.recording, self.seat.clone(), self.faxing.is_some())
     }
 
     pub(super) fn play(&mut self, names: impl Iterator<Item = String>, repeats: bool) {
@@ -285,11 +286,7 @@ impl Call {
                 self.answer_here(now);
             }
             Wish::Rise => running.seat = None,
-            Wish::Fax(fax) => {
-                (running.is_wired, running.clip) = (true, None);
-                self.answer_here(now);
-                self.put(Chore::Fax(fax));
-            }
+            Wish::Fax(fax) => self.begin_fax(now, fax),
             Wish::Observe(of) => {
                 let by = self.own_number();
                 self.put(Chore::Observe { of, by });
@@ -310,8 +307,7 @@ impl Call {
             Wish::Time => running.event = Some(Event::Time(running.place.clock(now))),
             Wish::Note => running.is_news = true,
             Wish::Enter { .. } => {
-                (running.wake_ms, running.seat, running.is_wired, running.is_news) =
-                    (None, None, false, true);
+                (running.wake_ms, running.seat, running.faxing, running.is_news) = (None, None, None, true);
             }
             // Something else came of these.
             Wish::Ask(..) | Wish::Say(_) | Wish::Keep(..) => {}
@@ -332,7 +328,8 @@ impl Call {
     // ---- the caller ----
 
     /// The switch itself answers, unless somebody has. The caller's 200 waits for the log.
-    fn answer_here(&mut self, now: Now) {
+    pub(super) fn answer_here(&mut self, now: Now) {
+        self.offer_switchover(now);
         if !matches!(self.caller.stage, Stage::Invited { .. }) || matches!(self.phase, Phase::Greeting { .. })
         {
             return;
@@ -341,7 +338,8 @@ impl Call {
             // Nobody is there to hear it.
             return self.finish(now, Cause::NoAnswer);
         }
-        if self.caller.speak().is_none() {
+        let accepts_t38 = self.accepts_t38();
+        if self.caller.speak().or_else(|| accepts_t38.then(|| self.caller.answer_t38())?).is_none() {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         self.caller.note_own_codec();
@@ -353,9 +351,12 @@ impl Call {
     }
 
     /// The caller's phone knows where it is: now it hears what is played.
-    pub(super) fn is_listening(&mut self) {
+    pub(super) fn is_listening(&mut self, now: Now) {
         let Some(running) = &mut self.running else { return };
         running.is_heard = true;
+        if running.faxing.is_some() {
+            self.offer_switchover(now);
+        }
         self.set_media();
     }
 
@@ -367,20 +368,21 @@ impl Call {
             }
             self.caller.media.remote = answer;
             self.caller.note_own_codec();
+        } else if answer.is_some() && self.caller.t38().is_some() {
+            self.caller.media.remote = answer;
         }
-        self.is_listening();
+        self.is_listening(now);
     }
 
     /// A new offer of a caller who hears the switch, or of somebody whose sound it codes anew; or an INVITE that asks for one.
     pub(super) fn offered_here(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
         let (product, is_invite) = (self.settings.product.clone(), *request.method() == Method::Invite);
+        let accepts_t38 = self.accepts_t38();
         let Some(leg) = self.leg(id) else { return };
         if leg.awaits_ack() || matches!(leg.refresh, Refresh::Asked { .. }) {
             return self.refuse(id, key, request, 491, None);
         }
-        let before = std::mem::replace(&mut leg.media.remote, super::wire::description(request));
-        let Some(local) = leg.speak() else {
-            leg.media.remote = before;
+        let Some(local) = leg.reply_to(super::wire::description(request), accepts_t38) else {
             return self.refuse(id, key, request, 488, None);
         };
         leg.refresh_target(request);
@@ -411,7 +413,8 @@ impl Call {
             name: Some(Sound { name: super::NAME.to_owned(), samples: None }),
         });
         // A machine speaks all the time.
-        let wired = (running.is_wired && running.is_heard).then_some(NodePlan::Wired { end: to, wire: None });
+        let is_wired = running.faxing.is_some() && running.is_heard;
+        let wired = is_wired.then(|| NodePlan::Wired { end: to, wire: None, t38: self.caller.t38() });
         let is_silent = seat.is_none() && wired.is_none();
         let player = (clip.is_some() || is_silent).then_some(NodePlan::Player { to, clip });
         let recorder = running.recording.map(|recording| NodePlan::Recorder { of: to, recording });
@@ -426,7 +429,8 @@ impl Call {
             .chain(nodes_of_asked)
             .collect();
         let ends = [end].into_iter().chain(asked).collect();
-        let watch_silence = self.caller.hold != Hold::Held;
+        // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
+        let watch_silence = self.caller.hold != Hold::Held && !is_wired;
         Some(MediaPlan { ends, links: Vec::new(), nodes, watch_silence })
     }
 

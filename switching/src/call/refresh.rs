@@ -92,7 +92,7 @@ impl Call {
                 leg.refresh = Refresh::Due { at_ms: now.steady_ms + BUSY_MS, tries };
                 continue;
             }
-            let offer = leg.renewed_offer();
+            let offer = leg.switchover_offer().or_else(|| leg.renewed_offer());
             let body = offer.as_deref().map(|offer| ("application/sdp", offer));
             match self.ask(id, &Method::Invite, body) {
                 Some(cseq) => self.set_refresh(id, Refresh::Asked { cseq, tries }),
@@ -143,8 +143,9 @@ impl Call {
                 let wait_ms = self.leg(id).map_or(0, |leg| leg.glare_ms(tries));
                 self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
             }
-            // It is only asked to agree with who took the call on a codec, and knows where that is.
+            // It was only asked for another codec, or for T.38, and knows where its call is.
             _ if may_refuse => {
+                self.leg(id).map(|leg| leg.settle_switchover(None));
                 self.set_refresh(id, Refresh::Done);
                 self.set_media();
             }
@@ -181,6 +182,7 @@ impl Call {
     }
 
     fn refresh_later(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
+        self.leg(id).map(|leg| leg.settle_switchover(None));
         let backoff_ms = AGAIN_MS.saturating_mul(1 << tries.min(8)).min(AGAIN_MAX_MS);
         let wait_ms = after_s.map_or(backoff_ms, |s| s.saturating_mul(1_000).clamp(AGAIN_MS, AGAIN_MAX_MS));
         self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries.saturating_add(1) });
@@ -245,6 +247,11 @@ impl Call {
         let Some(leg) = self.leg(id) else { return };
         leg.refresh_target(message);
         leg.session_by_answer(now, message);
+        if !leg.settle_switchover(answer.as_deref()) {
+            // It has declined the only line: it is offered again what it had.
+            leg.refresh = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
+            return self.acknowledge(id, None);
+        }
         leg.media.remote = answer.clone().or(leg.media.remote.take());
         leg.note_own_codec();
         leg.refresh = Refresh::Done;
@@ -255,7 +262,7 @@ impl Call {
             Some(peer) => self.answer_held_offer(now, id, peer, answer),
             None if self.is_served() => {
                 self.update_hold();
-                self.is_listening();
+                self.is_listening(now);
             }
             None => {
                 self.update_hold();

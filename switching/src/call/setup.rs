@@ -315,6 +315,7 @@ pub(super) fn leg(
         silent_until_ms: 0,
         asked_ms: 0,
         may_refuse: false,
+        switchover: None,
         unheard: 0,
         dialog,
         stage: Stage::Over,

@@ -116,6 +116,7 @@ impl Bench {
             ["mailbox", ids @ ..] => {
                 self.input(Input::Mailbox(ids.iter().map(|id| (*id).to_owned()).collect()));
             }
+            ["fax", "fails"] => self.input(Input::Told(tandem_callflow::Event::Faxed(false))),
             ["played"] => self.input(Input::Played(self.clip)),
             ["media", "silent"] => self.input(Input::MediaSilent { since_ms: 0 }),
             ["end", end, "silent", "for", ms] => {
@@ -470,7 +471,7 @@ impl Bench {
 
 /// What `start flow` calls. Transcripts begin on a Thursday, at 1 in the morning by the tenant's clock.
 const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
-    "greet": {"menu": {"prompt": "welcome", "tries": 2}, "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number", "6": "find", "7": "turns", "8": "slowly", "timeout": "desk"}},
+    "greet": {"menu": {"prompt": "welcome", "tries": 2}, "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number", "6": "find", "7": "turns", "8": "slowly", "0": "fax", "timeout": "desk"}},
     "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
     "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]}, "then": {"passed": "read", "failed": "bye"}},
     "read": {"say": {"text": "the-answer-is {mark:number}"}, "then": {"done": "bye"}},
@@ -479,6 +480,7 @@ const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
     "slowly": {"dial": {"to": ["102", "103"], "ring": "20s", "delay": "5s"}, "then": {"no_answer": "bye"}},
     "desk": {"dial": {"to": ["102", "103"], "ring": "20s"}, "then": {"busy": "greet", "no_answer": "bye"}},
     "hours": {"schedule": {"open": ["Thu 01:00-01:01"]}, "then": {"open": "desk", "closed": "bye"}},
+    "fax": {"fax": {"of": "102"}, "then": {"failed": "bye"}},
     "box": {"voicemail": {"of": "102"}},
     "bye": {"play": {"prompt": "goodbye"}}}}"#;
 

@@ -75,6 +75,7 @@ fn node(node: &NodePlan) -> String {
             format!(", plays {}{}", names.join(" and "), if clip.repeats { " again and again" } else { "" })
         }
         NodePlan::Player { clip: None, .. } => ", plays silence".to_owned(),
+        NodePlan::Wired { t38: Some(_), .. } => ", faxes by T.38".to_owned(),
         NodePlan::Digits { .. } => String::new(),
         NodePlan::Recorder { .. } | NodePlan::Conversation { .. } => ", records".to_owned(),
         NodePlan::Transcoder { from, to } => format!(", transcodes {} to {}", from.0, to.0),

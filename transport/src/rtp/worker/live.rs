@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tandem_media::ice;
 use tandem_media::packet::{is_media, is_rtcp};
 use tandem_media::plan::EndId;
-use tandem_media::relay::{Forward, Relay, Rtcp};
+use tandem_media::relay::{Forward, Passed, Relay, Rtcp};
 
 use super::super::counters::Tally;
 use super::super::handshakes::Handshakes;
@@ -89,7 +89,8 @@ impl Live {
         };
         if !at.rtcp && self.relay.carries_datagrams(end) {
             match self.relay.pass(now_us, end, from, packet) {
-                Some(forward) => self.forward(hands, forward, packet),
+                Some(Passed::On(forward)) => self.forward(hands, forward, packet),
+                Some(Passed::ToWire) => {}
                 None => hands.tally.dropped += 1,
             }
             return;

@@ -1,0 +1,85 @@
+//! The messages between the node and `tandem-fax`; `fax/terminal.c` describes them.
+
+use std::io;
+
+use tandem_media::node::FRAME;
+use tandem_media::udptl;
+use tandem_media::wire::{Samples, T38};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
+use tokio::process::{ChildStdin, ChildStdout};
+
+use super::frames::{Datagram, Frame, Frames};
+
+const SOUND: u8 = b'S';
+const TICK: u8 = b'T';
+const PACKET: u8 = b'P';
+/// One datagram is sent so often at most.
+const COPIES_MAX: u16 = 3;
+
+/// Standard input and output of one fax's program. Dropping them tells it that the call is over.
+pub(super) struct Pipes {
+    input: BufWriter<ChildStdin>,
+    output: BufReader<ChildStdout>,
+    sender: udptl::Sender,
+    receiver: udptl::Receiver,
+    /// T.38 was spoken at some time.
+    pub(super) had_t38: bool,
+}
+
+impl Pipes {
+    pub(super) fn new(input: ChildStdin, output: ChildStdout) -> Pipes {
+        let (input, output) = (BufWriter::new(input), BufReader::new(output));
+        let (sender, receiver) = Default::default();
+        Pipes { input, output, sender, receiver, had_t38: false }
+    }
+
+    /// Hands the program all that waits on the wire, and the wire its answers. An error: the program has ended.
+    pub(super) async fn exchange(&mut self, wire: &Frames) -> io::Result<()> {
+        while let Some(frame) = wire.heard.pop() {
+            match frame {
+                Frame::Sound(heard) => self.sound(wire, &heard).await?,
+                Frame::Tick(agreed) => self.tick(wire, agreed).await?,
+            }
+        }
+        Ok(())
+    }
+
+    async fn sound(&mut self, wire: &Frames, heard: &Samples) -> io::Result<()> {
+        self.write(SOUND, 0, heard.map(i16::to_ne_bytes).as_flattened()).await?;
+        let (_, _, octets) = self.read().await?;
+        let said: [[u8; 2]; FRAME] = octets.as_chunks().0.try_into().map_err(io::Error::other)?;
+        wire.said.force_push(said.map(i16::from_ne_bytes));
+        Ok(())
+    }
+
+    async fn tick(&mut self, wire: &Frames, agreed: T38) -> io::Result<()> {
+        self.had_t38 = true;
+        self.write(TICK, agreed.bit_rate, &[]).await?;
+        // No more than wait now: a flood must not stop the fax's clock.
+        for datagram in (0..wire.datagrams_heard.len()).map_while(|_| wire.datagrams_heard.pop()) {
+            for (sequence, packet) in self.receiver.take(datagram.octets()) {
+                self.write(PACKET, sequence, packet).await?;
+            }
+        }
+        while let (PACKET, copies, packet) = self.read().await? {
+            let datagram = self.sender.wrap(&packet, agreed.datagram_max.into());
+            (0..copies.clamp(1, COPIES_MAX)).for_each(|_| Datagram::put(&wire.datagrams_said, &datagram));
+        }
+        Ok(())
+    }
+
+    async fn write(&mut self, kind: u8, number: u16, body: &[u8]) -> io::Result<()> {
+        self.input.write_u8(kind).await?;
+        self.input.write_u16(number).await?;
+        self.input.write_u16(body.len().try_into().map_err(io::Error::other)?).await?;
+        self.input.write_all(body).await
+    }
+
+    async fn read(&mut self) -> io::Result<(u8, u16, Vec<u8>)> {
+        self.input.flush().await?;
+        let (kind, number) = (self.output.read_u8().await?, self.output.read_u16().await?);
+        let mut body = vec![0; self.output.read_u16().await?.into()];
+        self.output.read_exact(&mut body).await?;
+        Ok((kind, number, body))
+    }
+}

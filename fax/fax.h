@@ -1,0 +1,26 @@
+/* What the parts of tandem-fax offer each other. Start reading at tandem-fax.c. */
+#pragma once
+#define _GNU_SOURCE
+#include <stdbool.h>
+
+/* One fax, and how it went. */
+struct fax {
+    bool sends;
+    const char *tiff;
+    /* What this machine calls itself. */
+    const char *number;
+    bool is_over, is_ok;
+    int pages;
+    /* What the other machine calls itself; or why the fax failed. */
+    char remark[192];
+};
+
+/* confine.c: limits this process to its working directory and its pipes. False: that failed. */
+bool confine(void);
+
+/* terminal.c: talks to the other machine by standard input and output, until the fax or the call is over. */
+void converse(struct fax *fax);
+
+/* pages.c: makes a TIFF of FOLDER/page-*.pbm, and a PDF of a TIFF. Both give the count of pages; 0: they failed. */
+int gather(const char *folder, const char *to);
+int write_pdf(const char *from, const char *to);

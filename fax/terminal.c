@@ -1,0 +1,161 @@
+/* The fax machine (ITU-T T.30), on a line of sound or of T.38.
+ *
+ * Messages come by standard input and go by standard output. Each has an octet for its kind, a number and the length of
+ * its body (16 bits each, the high octet first), then the body.
+ *
+ *   S  20 ms of sound: 160 samples of 16 bits, in this machine's order of bytes. It is answered by one S.
+ *   T  20 ms of T.38 have passed; the number is the highest bit rate. It is answered by any count of P, then one T.
+ *   P  An IFP packet. The number is its sequence number when it comes, and how often to send it when it goes.
+ */
+#include "fax.h"
+
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <spandsp.h>
+
+enum { SOUND = 'S', TICK = 'T', PACKET = 'P' };
+enum { FRAME = 160, BODY_MAX = 2048, BIT_RATE_MAX = 14400 };
+/* Frames after the end, in which the other machine hears the last of it. */
+enum { LAST_FRAMES = 50 };
+
+struct message {
+    int kind, number, length;
+    union { uint8_t octets[BODY_MAX]; int16_t samples[FRAME]; };
+};
+
+/* One of `modem` and `t38` is there, once the line has said which. */
+struct terminal {
+    struct fax *fax;
+    fax_state_t *modem;
+    t38_terminal_state_t *t38;
+    t30_state_t *t30;
+};
+
+static bool take(struct message *message)
+{
+    uint8_t head[5];
+    if (fflush(stdout) != 0 || fread(head, sizeof head, 1, stdin) != 1)
+        return false;
+    *message = (struct message){ .kind = head[0], .number = head[1] << 8 | head[2], .length = head[3] << 8 | head[4] };
+    return message->length <= BODY_MAX && fread(message->octets, 1, message->length, stdin) == (size_t)message->length;
+}
+
+static void give(int kind, int number, const void *body, int length)
+{
+    const uint8_t head[] = { kind, number >> 8, number, length >> 8, length };
+    fwrite(head, sizeof head, 1, stdout);
+    fwrite(body, 1, length, stdout);
+}
+
+static int give_packet(t38_core_state_t *core, void *unused, const uint8_t *packet, int length, int copies)
+{
+    (void)core, (void)unused;
+    give(PACKET, copies, packet, length);
+    return 0;
+}
+
+static int pages_of(t30_state_t *t30)
+{
+    t30_stats_t stats;
+    t30_get_transfer_statistics(t30, &stats);
+    return stats.pages_tx > stats.pages_rx ? stats.pages_tx : stats.pages_rx;
+}
+
+static void over(t30_state_t *t30, void *of, int code)
+{
+    struct fax *fax = of;
+    const char *remark = code == T30_ERR_OK ? t30_get_rx_ident(t30) : t30_completion_code_to_str(code);
+    snprintf(fax->remark, sizeof fax->remark, "%s", remark ? remark : "");
+    fax->pages = pages_of(t30);
+    fax->is_ok = code == T30_ERR_OK;
+    fax->is_over = true;
+}
+
+static void set_up(t30_state_t *t30, struct fax *fax, int bit_rate)
+{
+    t30_set_tx_ident(t30, fax->number);
+    t30_set_ecm_capability(t30, true);
+    t30_set_supported_compressions(t30, T30_SUPPORT_T4_1D_COMPRESSION | T30_SUPPORT_T4_2D_COMPRESSION | T30_SUPPORT_T6_COMPRESSION);
+    t30_set_supported_resolutions(t30, T30_SUPPORT_STANDARD_RESOLUTION | T30_SUPPORT_FINE_RESOLUTION | T30_SUPPORT_SUPERFINE_RESOLUTION
+                                           | T30_SUPPORT_R8_RESOLUTION | T30_SUPPORT_R16_RESOLUTION);
+    t30_set_supported_image_sizes(t30, T30_SUPPORT_215MM_WIDTH | T30_SUPPORT_UNLIMITED_LENGTH | T30_SUPPORT_A4_LENGTH | T30_SUPPORT_US_LETTER_LENGTH
+                                           | T30_SUPPORT_US_LEGAL_LENGTH);
+    t30_set_supported_modems(t30, T30_SUPPORT_V27TER | (bit_rate >= 9600 ? T30_SUPPORT_V29 : 0)
+                                      | (bit_rate >= BIT_RATE_MAX ? T30_SUPPORT_V17 : 0));
+    t30_set_phase_e_handler(t30, over, fax);
+    if (fax->sends)
+        t30_set_tx_file(t30, fax->tiff, -1, -1);
+    else {
+        t30_set_rx_file(t30, fax->tiff, -1);
+        t30_set_rx_encoding(t30, T4_COMPRESSION_ITU_T6);
+    }
+}
+
+static void release(struct terminal *terminal)
+{
+    if (terminal->modem)
+        fax_free(terminal->modem);
+    if (terminal->t38)
+        t38_terminal_free(terminal->t38);
+    *terminal = (struct terminal){ .fax = terminal->fax };
+}
+
+/* The line is of another kind now: the fax begins anew. False after its first page, which that would lose: gateways go
+ * back to sound when a fax is over. */
+static bool begin(struct terminal *terminal, const struct message *first)
+{
+    struct fax *fax = terminal->fax;
+    if (fax->is_over || (terminal->t30 && pages_of(terminal->t30) > 0))
+        return false;
+    release(terminal);
+    if (first->kind == SOUND && (terminal->modem = fax_init(NULL, fax->sends))) {
+        fax_set_transmit_on_idle(terminal->modem, true);
+        set_up(terminal->t30 = fax_get_t30_state(terminal->modem), fax, BIT_RATE_MAX);
+    }
+    if (first->kind == TICK && (terminal->t38 = t38_terminal_init(NULL, fax->sends, give_packet, NULL))) {
+        t38_set_t38_version(t38_terminal_get_t38_core_state(terminal->t38), 0);
+        set_up(terminal->t30 = t38_terminal_get_t30_state(terminal->t38), fax, first->number);
+    }
+    return terminal->t30 != NULL;
+}
+
+/* False: the fax can't go on. */
+static bool answer(struct terminal *terminal, struct message *message)
+{
+    int16_t said[FRAME] = { 0 };
+    switch (message->kind) {
+    case SOUND:
+        if (!terminal->modem && !begin(terminal, message))
+            return false;
+        fax_rx(terminal->modem, message->samples, FRAME);
+        fax_tx(terminal->modem, said, FRAME);
+        give(SOUND, 0, said, sizeof said);
+        return true;
+    case TICK:
+        if (!terminal->t38 && !begin(terminal, message))
+            return false;
+        t38_terminal_send_timeout(terminal->t38, FRAME);
+        give(TICK, 0, "", 0);
+        return true;
+    case PACKET:
+        if (terminal->t38 && message->length > 0)
+            t38_core_rx_ifp_packet(t38_terminal_get_t38_core_state(terminal->t38), message->octets, message->length,
+                                   message->number);
+        return true;
+    default:
+        return false;
+    }
+}
+
+void converse(struct fax *fax)
+{
+    struct terminal terminal = { .fax = fax };
+    struct message message;
+    for (int left = LAST_FRAMES; left > 0 && take(&message) && answer(&terminal, &message);)
+        left -= fax->is_over;
+    if (terminal.t30 && !fax->is_over)
+        t30_terminate(terminal.t30);
+    release(&terminal);
+}

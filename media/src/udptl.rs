@@ -1,0 +1,165 @@
+//! UDPTL (ITU-T T.38 section 9.1): the datagrams that carry a fax's IFP packets.
+//!
+//! Each datagram has a sequence number, its own packet, and copies of the packets before it. So a few lost datagrams lose
+//! nothing. Parity (FEC) is never agreed to; a datagram that has it still gives its own packet.
+//!
+//! Media workers use [`is_valid`] alone. [`Sender`] and [`Receiver`] allocate, and run beside the fax's process.
+
+use std::collections::VecDeque;
+
+/// Earlier packets that each datagram repeats, as far as they fit.
+const REDUNDANCY: usize = 3;
+/// A datagram at most so far behind is late or doubled. One further behind begins a new count.
+const LATE_MAX: u16 = 128;
+/// The two choices of `error-recovery`.
+const SECONDARIES: u8 = 0x00;
+const PARITY: u8 = 0x80;
+
+/// Makes datagrams of packets.
+#[derive(Debug, Default)]
+pub struct Sender {
+    sequence: u16,
+    /// The last packets with their lengths in front, the newest first.
+    sent: VecDeque<Vec<u8>>,
+}
+
+/// Takes packets out of datagrams: each once, and in order.
+#[derive(Debug, Default)]
+pub struct Receiver {
+    expected: Option<u16>,
+}
+
+impl Sender {
+    /// The datagram of the next packet. Earlier packets are added while it stays within `len_max` octets.
+    pub fn wrap(&mut self, packet: &[u8], len_max: usize) -> Vec<u8> {
+        let primary = with_length(packet);
+        let mut datagram = [&self.sequence.to_be_bytes()[..], &primary, &[SECONDARIES]].concat();
+        let (mut count, mut secondaries) = (0, Vec::new());
+        for earlier in &self.sent {
+            if datagram.len() + 1 + secondaries.len() + earlier.len() > len_max {
+                break;
+            }
+            secondaries.extend_from_slice(earlier);
+            count += 1;
+        }
+        datagram.push(count);
+        datagram.extend(secondaries);
+        self.sent.push_front(primary);
+        self.sent.truncate(REDUNDANCY);
+        self.sequence = self.sequence.wrapping_add(1);
+        datagram
+    }
+}
+
+impl Receiver {
+    /// The packets of a datagram that are new, each with its sequence number, the oldest first. A malformed one has none.
+    pub fn take<'a>(&mut self, datagram: &'a [u8]) -> Vec<(u16, &'a [u8])> {
+        let mut packets = Vec::new();
+        let Some(sequence) = read(datagram, |number, packet| packets.push((number, packet))) else {
+            return Vec::new();
+        };
+        if self.expected.is_some_and(|expected| (1..=LATE_MAX).contains(&expected.wrapping_sub(sequence))) {
+            return Vec::new();
+        }
+        let missed = sequence.wrapping_sub(self.expected.unwrap_or(0));
+        self.expected = Some(sequence.wrapping_add(1));
+        packets.truncate(usize::from(missed) + 1);
+        packets.reverse();
+        packets
+    }
+}
+
+/// Whether these octets are a datagram of UDPTL.
+pub fn is_valid(datagram: &[u8]) -> bool {
+    read(datagram, |_, _| {}).is_some()
+}
+
+/// Gives the sequence number, and shows `each` the packets, the newest first.
+fn read<'a>(datagram: &'a [u8], mut each: impl FnMut(u16, &'a [u8])) -> Option<u16> {
+    let (sequence, mut rest) = datagram.split_first_chunk()?;
+    let sequence = u16::from_be_bytes(*sequence);
+    each(sequence, octets(&mut rest).filter(|primary| !primary.is_empty())?);
+    match *rest.split_off_first()? {
+        SECONDARIES => {
+            for back in 1..=length(&mut rest)? {
+                each(sequence.wrapping_sub(back), octets(&mut rest)?);
+            }
+        }
+        PARITY => {
+            octets(&mut rest)?;
+            (0..length(&mut rest)?).try_for_each(|_| octets(&mut rest).map(drop))?;
+        }
+        _ => return None,
+    }
+    // Some gateways pad their datagrams.
+    rest.iter().all(|octet| *octet == 0).then_some(sequence)
+}
+
+fn octets<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let len = length(rest)?;
+    rest.split_off(..usize::from(len))
+}
+
+/// A length determinant (ITU-T X.691 section 11.9). No datagram is long enough for fragments.
+fn length(rest: &mut &[u8]) -> Option<u16> {
+    match *rest.split_off_first()? {
+        short @ ..0x80 => Some(short.into()),
+        high @ 0x80..0xc0 => Some(u16::from_be_bytes([high & 0x3f, *rest.split_off_first()?])),
+        0xc0.. => None,
+    }
+}
+
+fn with_length(packet: &[u8]) -> Vec<u8> {
+    match packet.len().to_be_bytes() {
+        [.., 0, short @ ..0x80] => [&[short], packet].concat(),
+        [.., high, low] => [&[0x80 | high, low], packet].concat(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn a_datagram_repeats_as_many_packets_as_fit() {
+        let mut sender = Sender::default();
+        assert_eq!(sender.wrap(&[2], 100), [0, 0, 1, 2, 0, 0]);
+        assert_eq!(sender.wrap(&[4, 5], 100), [0, 1, 2, 4, 5, 0, 1, 1, 2]);
+        assert_eq!(sender.wrap(&[6], 9), [0, 2, 1, 6, 0, 1, 2, 4, 5]);
+        assert_eq!(sender.wrap(&[7], 0), [0, 3, 1, 7, 0, 0]);
+    }
+
+    #[test]
+    fn parity_is_passed_over_and_sound_is_no_fax() {
+        let mut receiver = Receiver::default();
+        assert_eq!(receiver.take(&[0, 9, 1, 6, PARITY, 1, 3, 1, 2, 7, 7]), [(9, &[6][..])]);
+        for sequence in 0..=u16::MAX {
+            assert!(!is_valid(&[&[0x80, 8][..], &sequence.to_be_bytes(), &[0xd5; 168]].concat()));
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn three_lost_in_a_row_lose_nothing_and_nothing_comes_twice(
+            rows in vec(vec(vec(any::<u8>(), 1..300), 1..=REDUNDANCY + 1), 1..20),
+            first in 65_500..=u16::MAX,
+        ) {
+            let mut sender = Sender { sequence: first, ..Sender::default() };
+            let mut receiver = Receiver::default();
+            for row in rows {
+                let sent: Vec<_> = row.iter().map(|packet| sender.wrap(packet, 1_400)).collect();
+                let came = receiver.take(sent.last().unwrap());
+                prop_assert_eq!(came.into_iter().map(|(_, packet)| packet).collect::<Vec<_>>(), row);
+                prop_assert!(sent.iter().all(|late| receiver.take(late).is_empty()));
+            }
+        }
+
+        #[test]
+        fn no_datagram_makes_it_panic(datagram in vec(prop_oneof![0..4_u8, any::<u8>()], 0..40)) {
+            prop_assert_eq!(Receiver::default().take(&datagram).is_empty(), !is_valid(&datagram));
+        }
+    }
+}
