@@ -1,5 +1,8 @@
 //! What a calendar says (RFC 5545): when its owner is busy.
 
+mod zone;
+
+use calcard::common::PartialDateTime;
 use calcard::common::timezone::Tz;
 use calcard::icalendar::dates::TimeOrDelta;
 use calcard::icalendar::{
@@ -12,11 +15,15 @@ use quick_xml::events::Event;
 use tandem_state::config::{ConfigChange, Extension};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 
+use self::zone::OwnZones;
+
 /// From when to when.
 pub type Busy = (ClusterTime, ClusterTime);
 
 /// Occurrences of all events of a calendar at most: they are counted from the first one, however long ago that was.
 const OCCURRENCES_MAX: usize = 100_000;
+/// No clock is further from UTC.
+const DAY_S: u64 = 24 * 3_600;
 
 /// When its owner is busy within this time; its events without a time zone are those of `zone`.
 pub fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
@@ -25,7 +32,10 @@ pub fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
     let mut busy = Vec::new();
     loop {
         match parser.entry() {
-            Entry::ICalendar(calendar) => busy.extend(occurrences(&calendar, zone)),
+            Entry::ICalendar(mut calendar) => {
+                end_rules(&mut calendar, until);
+                busy.extend(occurrences(&calendar, zone));
+            }
             Entry::Eof => break,
             _ => {}
         }
@@ -35,20 +45,33 @@ pub fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
     busy
 }
 
+/// Makes what repeats end soon after `until`. Else the first endless event uses up all occurrences, and hides the others.
+fn end_rules(calendar: &mut ICalendar, until: ClusterTime) {
+    let last = PartialDateTime::from_utc_timestamp((until.0 / 1_000 + DAY_S).cast_signed());
+    let entries = calendar.components.iter_mut().flat_map(|component| &mut component.entries);
+    for value in entries.flat_map(|entry| &mut entry.values) {
+        if let ICalendarValue::RecurrenceRule(rule) = value
+            && rule.count.is_none()
+            && rule.until.as_ref().is_none_or(|end| end.year > last.year)
+        {
+            rule.until = Some(last.clone());
+        }
+    }
+}
+
 fn occurrences(calendar: &ICalendar, zone: Tz) -> Vec<Busy> {
     let time = |ms: i64| u64::try_from(ms).map(ClusterTime).unwrap_or_default();
+    let zones = OwnZones::of(calendar);
     let all = calendar.expand_dates(zone, OCCURRENCES_MAX).events.into_iter();
-    let busy = all.filter(|event| {
-        let component = usize::try_from(event.comp_id).ok().and_then(|id| calendar.components.get(id));
-        component.is_some_and(is_busy)
-    });
-    let spans = busy.map(|event| {
-        let begins = event.start.timestamp_millis();
-        let ends = match event.end {
-            TimeOrDelta::Time(ends) => ends.timestamp_millis(),
-            TimeOrDelta::Delta(lasts) => begins.saturating_add(lasts.num_milliseconds()),
+    let spans = all.filter_map(|event| {
+        let component = calendar.component_by_id(event.comp_id).filter(|component| is_busy(component))?;
+        let lasts = match event.end {
+            TimeOrDelta::Time(ends) => ends - event.start,
+            TimeOrDelta::Delta(lasts) => lasts,
         };
-        (time(begins), time(ends))
+        let local_ms = event.start.naive_local().and_utc().timestamp_millis();
+        let begins = zones.start_ms(component, local_ms).unwrap_or(event.start.timestamp_millis());
+        Some((time(begins), time(begins.saturating_add(lasts.num_milliseconds()))))
     });
     spans.collect()
 }
@@ -193,5 +216,31 @@ mod tests {
                    </C:calendar-data></D:response></D:multistatus>";
         assert_eq!(in_answer(xml).as_deref(), Some("A&B\r\n\r\n"));
         assert_eq!(in_answer("<html></html>"), None);
+    }
+
+    #[test]
+    fn an_endless_meeting_hides_no_other_and_one_that_has_ended_stays_so() {
+        let daily =
+            |hour: u8, rest| format!("DTSTART:20260105T{hour}0000Z DURATION:PT1H RRULE:FREQ=DAILY{rest}");
+        let ends = ["", "", "", ";UNTIL=20260601", ";UNTIL=20260601T000000Z", ";COUNT=3"];
+        let events: Vec<String> = (10..).zip(ends).map(|(hour, rest)| daily(hour, rest)).collect();
+        let text = calendar(&events.iter().map(String::as_str).collect::<Vec<_>>());
+        assert_eq!(busy(&text, "UTC", day()).len(), 3);
+    }
+
+    #[test]
+    fn a_time_zone_that_the_calendar_defines_is_heeded_in_summer_and_winter() {
+        let zone = "BEGIN:VTIMEZONE TZID:Customized \
+            BEGIN:STANDARD DTSTART:16010101T020000 TZOFFSETFROM:-0230 TZOFFSETTO:-0330 RRULE:FREQ=YEARLY;BYDAY=1SU;BYMONTH=11 END:STANDARD \
+            BEGIN:DAYLIGHT DTSTART:16010101T020000 TZOFFSETFROM:-0330 TZOFFSETTO:-0230 RRULE:FREQ=YEARLY;BYDAY=2SU;BYMONTH=3 END:DAYLIGHT \
+            END:VTIMEZONE BEGIN:VEVENT";
+        let text = calendar(&["DTSTART;TZID=Customized:20260105T090000 DURATION:PT1H RRULE:FREQ=DAILY"]);
+        let text = text.replace("BEGIN:VEVENT", &zone.replace(' ', "\r\n"));
+        assert_eq!(
+            busy(&text, "Europe/Berlin", day()),
+            [(at("2026-12-24T12:30:00Z"), at("2026-12-24T13:30:00Z"))]
+        );
+        let summer = (at("2026-07-01T00:00:00Z"), at("2026-07-02T00:00:00Z"));
+        assert_eq!(busy(&text, "Europe/Berlin", summer)[0].0, at("2026-07-01T11:30:00Z"));
     }
 }

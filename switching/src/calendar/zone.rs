@@ -1,0 +1,54 @@
+//! Time zones that a calendar defines itself (RFC 5545 section 3.6.5), such as Outlook's "Customized Time Zone". `calcard` knows
+//! zones by their names alone.
+
+use std::collections::BTreeMap;
+
+use calcard::common::timezone::Tz;
+use calcard::icalendar::{
+    ICalendar, ICalendarComponent, ICalendarComponentType, ICalendarProperty, ICalendarValue,
+};
+
+/// Zones of one calendar that are read.
+const ZONES_MAX: usize = 16;
+/// Changes of one zone's clock. Outlook's rules begin in 1601.
+const CHANGES_MAX: usize = 2_000;
+
+/// For each zone without a known name: from which local time on it is how far ahead of UTC, both in ms.
+pub(super) struct OwnZones<'a>(BTreeMap<&'a str, BTreeMap<i64, i64>>);
+
+impl<'a> OwnZones<'a> {
+    pub(super) fn of(calendar: &'a ICalendar) -> Self {
+        let unknown = calendar.timezones().filter(|zone| zone.timezone().is_none()).take(ZONES_MAX);
+        let named = |zone| Some((value(zone, &ICalendarProperty::Tzid)?.as_text()?, changes(calendar, zone)));
+        OwnZones(unknown.filter_map(named).collect())
+    }
+
+    /// When an event begins at this local time, in ms since 1970. `None`: it is in none of these zones.
+    pub(super) fn start_ms(&self, event: &ICalendarComponent, local_ms: i64) -> Option<i64> {
+        let changes = self.0.get(event.property(&ICalendarProperty::Dtstart)?.tz_id()?)?;
+        changes.range(..=local_ms).next_back().map(|(_, offset_ms)| local_ms - offset_ms)
+    }
+}
+
+/// Summer and winter time begin again and again, as events do.
+fn changes(calendar: &ICalendar, zone: &ICalendarComponent) -> BTreeMap<i64, i64> {
+    let observances = zone.component_ids.iter().filter_map(|id| calendar.component_by_id(*id).cloned());
+    let as_event =
+        |observance| ICalendarComponent { component_type: ICalendarComponentType::VEvent, ..observance };
+    let observances = ICalendar { components: observances.map(as_event).collect() };
+    let onsets = observances.expand_dates(Tz::UTC, CHANGES_MAX).events.into_iter();
+    let changes = onsets.filter_map(|onset| {
+        Some((onset.start.timestamp_millis(), offset_ms(observances.component_by_id(onset.comp_id)?)?))
+    });
+    changes.collect()
+}
+
+fn offset_ms(observance: &ICalendarComponent) -> Option<i64> {
+    let offset = value(observance, &ICalendarProperty::Tzoffsetto)?.as_partial_date_time()?;
+    let minutes = i64::from(offset.tz_hour?) * 60 + i64::from(offset.tz_minute.unwrap_or(0));
+    Some(minutes * if offset.tz_minus { -60_000 } else { 60_000 })
+}
+
+fn value<'a>(component: &'a ICalendarComponent, name: &ICalendarProperty) -> Option<&'a ICalendarValue> {
+    component.property(name)?.values.first()
+}
