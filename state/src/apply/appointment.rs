@@ -342,4 +342,20 @@ mod tests {
         let due: Vec<&str> = due.collect();
         assert_eq!((due.len(), due.last()), (AT_ONCE + 1, Some(&"z")));
     }
+
+    #[test]
+    fn one_extension_can_not_use_up_the_appointments_of_all() {
+        let mut state = started();
+        state.apply_version = 2;
+        let mut make = |seq, ids: std::ops::Range<u32>, calls: &str| {
+            let one =
+                |id| Appointment { id: format!("a{id}"), calls: calls.into(), ..Appointment::default() };
+            let changes = ids.map(|id| ConfigChange::put("acme", one(id))).collect();
+            run(&mut state, propose(1, seq, configure(changes))).outcomes[0].is_ok()
+        };
+        assert!(make(100, 0..500, "101"));
+        assert!(!make(101, 500..501, "101"));
+        assert!(make(102, 7..8, "101"), "one that is there can be changed");
+        assert!(make(103, 500..501, "102"));
+    }
 }

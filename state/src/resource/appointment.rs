@@ -102,6 +102,9 @@ pub struct Callback {
 
 /// An appointment is made a year ahead at most.
 const AHEAD_MS: u64 = 366 * 24 * 3_600_000;
+/// Nobody uses up the appointments that the cluster has for all.
+const OF_EXTENSION_MAX: usize = 500;
+const OF_TENANT_MAX: usize = 5_000;
 
 impl Appointment {
     /// No name that somebody gives has it, and all come before it.
@@ -186,6 +189,15 @@ impl Resource for Appointment {
     }
 
     fn goes_with(&self, state: &State, tenant: TenantId) -> Result<(), Unfit> {
+        let others = state.all_of::<Appointment>(tenant).filter(|other| other.id != self.id);
+        let (all, own) =
+            others.fold((0, 0), |(all, own), other| (all + 1, own + usize::from(other.is_of(self.maker()))));
+        if own >= OF_EXTENSION_MAX || all >= OF_TENANT_MAX {
+            let why = format!(
+                "is one too many: an extension has {OF_EXTENSION_MAX} at most, a tenant {OF_TENANT_MAX}"
+            );
+            return Err(Unfit::new("id", why));
+        }
         match state.is_emergency(tenant, &self.calls) {
             true => Err(Unfit::new("calls", "is a number for help: only people call there")),
             false => Ok(()),
