@@ -36,6 +36,7 @@ pub(crate) struct CallPorts {
     /// The lease under which this node has the call. With the lease's end the call is another's, or over.
     pub(crate) epoch: NodeEpoch,
     pub(crate) media: Session,
+    first_sequence: u16,
     /// Counts the plans of its media.
     plans: Arc<AtomicU64>,
     /// The call was handed over: its media carries on a moment after its end here.
@@ -87,7 +88,8 @@ impl CallPorts {
     pub(crate) fn new(shared: Arc<Shared>, call: &Call, media: Session) -> Self {
         let (tenant, epoch) = (call.tenant(), call.node_epoch());
         let (plans, lingers) = (Arc::default(), AtomicBool::new(false));
-        CallPorts { shared, call: call.id(), tenant, epoch, media, plans, lingers }
+        let first_sequence = call.first_sequence(shared.now());
+        CallPorts { shared, call: call.id(), tenant, epoch, media, first_sequence, plans, lingers }
     }
 
     fn do_chore(&self, slot: &Arc<Slot<Call>>, chore: Chore) {
@@ -114,11 +116,7 @@ impl CallPorts {
                 slot.answer(call::Input::Standing(standing));
             }
             Chore::Set(setting) => self.set(slot, &setting),
-            Chore::Knock { room, pin, by } => {
-                let who = (self.tenant, self.call, by.as_deref());
-                let door = room::door(&self.shared.cluster.view(), who, &room, &pin);
-                slot.answer(call::Input::Told(Event::Door(door)));
-            }
+            Chore::Knock { room, pin, by } => self.knock(slot, by.as_deref(), &room, &pin),
             Chore::Observe { of, by } => {
                 let found = observing::observed(&self.shared.cluster.view(), self.tenant, by.as_deref(), &of);
                 slot.answer(call::Input::Told(Event::Observed(found)));
@@ -160,6 +158,12 @@ impl CallPorts {
             Chore::Avoid(address) => self.shared.hops.avoid(address),
             Chore::Forget(leg) => self.shared.dialogs.forget(leg.into(), slot),
         }
+    }
+
+    fn knock(&self, slot: &Arc<Slot<Call>>, by: Option<&str>, name: &str, typed: &str) {
+        let (view, who) = (self.shared.cluster.view(), (self.tenant, self.call, by));
+        self.propose_alone(room::guessed(&view, who, name, typed), "a wrong PIN is not counted");
+        slot.answer(call::Input::Told(Event::Door(room::door(&view, who, name, typed))));
     }
 
     fn ask_server(&self, slot: &Arc<Slot<Call>>, number: u32, question: Question) {
@@ -204,6 +208,7 @@ impl CallPorts {
     /// Sounds that are not at hand are loaded first; until then there is silence in their place.
     fn set_media(&self, mut plan: MediaPlan) {
         let number = self.plans.fetch_add(1, Ordering::SeqCst) + 1;
+        plan.first_sequence = Some(self.first_sequence);
         self.shared.recordings.put_name_into(&mut plan, call::name_of(self.call));
         self.shared.faxes.put_into(&mut plan, self.call);
         let to_load = self.shared.sounds.put_into(&mut plan, &self.shared.cluster.view(), self.tenant);

@@ -30,6 +30,8 @@ pub struct MediaPlan {
     pub nodes: Vec<NodePlan>,
     /// Report it when no end at all has sent media for the configured time. Off while a call is held or not answered.
     pub watch_silence: bool,
+    /// Streams that have sent nothing yet begin with this [sequence number](crate::stream::first_sequence), not with a random one.
+    pub first_sequence: Option<u16>,
 }
 
 /// What passes at an end.
@@ -223,7 +225,7 @@ impl MediaPlan {
     /// Two parties who hear each other.
     pub fn bridge(a: EndPlan, b: EndPlan) -> Self {
         let links = vec![Link { from: a.end, to: b.end }, Link { from: b.end, to: a.end }];
-        Self { ends: vec![a, b], links, nodes: Vec::new(), watch_silence: true }
+        Self { ends: vec![a, b], links, watch_silence: true, ..Self::default() }
     }
 
     /// The plan of one end.

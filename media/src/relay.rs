@@ -129,6 +129,7 @@ impl Relay {
     pub fn apply(&mut self, now_us: u64, plan: &MediaPlan) {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
             end.apply(now_us, plan.end(id));
+            plan.first_sequence.into_iter().for_each(|first| end.outgoing.begin_at(first));
         }
         let payloads: Vec<Payloads> = self.ends.iter().map(|end| end.payloads.clone()).collect();
         for (id, payload) in (0..).map(EndId).zip(&payloads) {

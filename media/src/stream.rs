@@ -5,5 +5,5 @@ mod outgoing;
 mod sequence;
 
 pub use incoming::{IncomingStream, Received};
-pub use outgoing::{OutgoingStream, Sent, Source, StreamSeed};
+pub use outgoing::{OutgoingStream, Sent, Source, StreamSeed, first_sequence};
 pub use sequence::Verdict;

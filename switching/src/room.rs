@@ -35,6 +35,9 @@ pub fn door(
         return Door::Locked;
     }
     let leads = by.is_some_and(|by| room.moderators.iter().any(|one| one == by));
+    if !leads && !is_called && room.refuses_pins(by.is_none(), state.time) {
+        return Door::Locked;
+    }
     let leads_by_pin = !room.moderator_pin.is_empty() && pin == room.moderator_pin;
     if state.is_locked(tenant, name) && !leads && !leads_by_pin && room.moderator_pin.is_empty() {
         return Door::Locked;
@@ -49,6 +52,23 @@ pub fn door(
         return Door::Full;
     }
     open(leads || leads_by_pin)
+}
+
+/// How the log hears that these digits were a wrong guess. They are one as soon as they are as long as one of the room's PINs:
+/// a door that stays shut tells that much, even if the caller begins anew before he is told.
+pub fn guessed(
+    state: &State,
+    (tenant, _, by): (TenantId, CallId, Option<&str>),
+    name: &str,
+    typed: &str,
+) -> Option<Command> {
+    let room =
+        state.find::<Room>(tenant, name).filter(|room| !room.refuses_pins(by.is_none(), state.time))?;
+    let pins = [&room.pin, &room.moderator_pin];
+    let is_guess =
+        pins.iter().any(|pin| pin.len() == typed.len()) && !pins.iter().any(|pin| pin.starts_with(typed));
+    let change = RoomChange::WrongPin { is_outside: by.is_none() };
+    is_guess.then(|| Command::Moderate { tenant, room: name.to_owned(), change })
 }
 
 /// Whether the switch has called him into it: for the room, or for one who leads it.
@@ -113,5 +133,17 @@ mod tests {
         assert_eq!(knock(&state, None, "081500"), open(true));
         assert_eq!(knock(&state, Some("101"), ""), open(true));
         assert_eq!(knock(&state, Some("102"), ""), Door::Asks { is_wrong: false });
+
+        let guess = |state: &State, typed| guessed(state, (TenantId(1), CallId(77), None), "board", typed);
+        assert!(["", "999", "4711", "0815", "081500"].iter().all(|typed| guess(&state, typed).is_none()));
+        for _ in 0..20 {
+            assert_eq!(knock(&state, None, "4711"), open(false));
+            let wrong = guess(&state, "9999").unwrap();
+            fixture::apply(&mut state, 2_000, wrong);
+        }
+        assert_eq!([knock(&state, None, "4711"), knock(&state, None, "081500")], [Door::Locked; 2]);
+        assert_eq!(knock(&state, Some("102"), "4711"), open(false), "a stranger locks no colleague out");
+        state.time = state.time.plus_ms(31 * 60_000);
+        assert_eq!(knock(&state, None, "4711"), open(false));
     }
 }

@@ -3,6 +3,8 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
+use crate::support::phone::Phone;
+use crate::support::rtp::End;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -169,4 +171,42 @@ fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_lo
     std::fs::write(&file, demo.bytes(3, &format!("/v1/tenants/acme/recordings/{id}/sound"))).expect("a file");
     let [own, others] = crate::support::tone::read_channels(&file).expect("two channels");
     assert!(own.seconds_of(500.0) >= 2 && others.seconds_of(900.0) >= 2, "{recordings:?}");
+}
+
+#[test]
+fn a_caller_at_another_node_hears_one_stream_at_a_time_and_a_guesser_of_pins_is_stopped() {
+    let demo = Demo::start(155);
+    let [a, b, c] = [(); 3].map(|()| demo.account());
+    let body = json!({"tenants": [{"name": "acme",
+        "rooms": [{"name": "board", "pin": "4711", "moderator_pin": "081500", "moderators": [a.number]}],
+        "numbers": [{"number": "800", "to": {"room": "board"}}]}]});
+    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{said}");
+    let at_the_door = |account, node| {
+        let mut phone = Phone::registered(&demo, account, node);
+        let mut call = phone.call("800");
+        let answer = phone.expect(&mut call, 200);
+        let end = End::new(phone.audio(), Phone::audio_of(&answer));
+        (phone, call, end)
+    };
+    let _ann = at_the_door(&a, 1);
+    await_present(&demo, 2, &[&a.number]);
+
+    let (mut bob, mut call, end) = at_the_door(&b, 2);
+    let (old, last) = eventually(SOON, "he is asked", || end.streams(Duration::from_millis(100)).pop());
+    "4711".chars().for_each(|key| bob.press(&mut call, key));
+    bob.is_told(&call);
+    let heard = end.streams(Duration::from_secs(2));
+    let moved = heard.iter().position(|(ssrc, _)| *ssrc != old).expect("the room's stream");
+    assert!((1..3_000).contains(&heard[moved].1.wrapping_sub(last)), "{last}, then {heard:?}");
+    assert!(heard[moved..].iter().filter(|(ssrc, _)| *ssrc == old).count() < 25, "{heard:?}");
+
+    // A star before the length of the longer PIN uses up none of a call's three tries.
+    let (mut guesser, mut call, _end) = at_the_door(&c, 3);
+    (1000..1020).for_each(|pin| format!("*{pin}").chars().for_each(|key| guesser.press(&mut call, key)));
+    eventually(SOON, "all nodes know", || {
+        (room(&demo, 2)["pins_refused"] == json!(["inside"])).then_some(())
+    });
+    let (mut guesser, call, _end) = at_the_door(&c, 2);
+    guesser.ended(&call);
 }

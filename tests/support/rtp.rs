@@ -49,6 +49,18 @@ impl End {
         longest
     }
 
+    /// The SSRC and sequence number of each packet that has come, and that comes within this time.
+    pub fn streams(&self, within: Duration) -> Vec<(u32, u16)> {
+        let (until, mut heard, mut header) = (Instant::now() + within, Vec::new(), [0; 12]);
+        while Instant::now() < until {
+            if self.socket.recv(&mut header).is_ok() {
+                let [_, _, high, low, _, _, _, _, ssrc @ ..] = header;
+                heard.push((u32::from_be_bytes(ssrc), u16::from_be_bytes([high, low])));
+            }
+        }
+        heard
+    }
+
     fn send(&self, began: Instant, run: u32, count: u32) {
         for index in 0..count {
             std::thread::sleep((began + PACE * index).saturating_duration_since(Instant::now()));

@@ -18,6 +18,20 @@ pub struct StreamSeed {
     pub timestamp: u32,
 }
 
+/// Packets by which each owner of a call begins ahead of the one before: ten seconds, for clocks that differ and streams that overlap.
+const LEAD: u64 = 500;
+
+/// The first sequence number of streams of a call of this age, at its `epoch`th owner; `random` is the same at all owners.
+///
+/// It is ahead of what earlier owners have sent at 50 packets a second. Some phones (baresip 1.0) take a new stream with lower
+/// numbers for late packets, whatever its SSRC, and play nothing.
+pub fn first_sequence(random: u128, age_ms: u64, epoch: u64) -> u16 {
+    let base = u64::try_from(random % 0x7000).unwrap_or(0);
+    let first = base.wrapping_add(age_ms / 20).wrapping_add(epoch.wrapping_mul(LEAD)) % 0x1_0000;
+    // A receiver of SRTP that misses the first packets must not miss a wrap with them (RFC 3711 section 3.3.1).
+    u16::try_from(first + LEAD / 2).and(u16::try_from(first)).unwrap_or(0)
+}
+
 /// Where the media of an outgoing stream comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Source {
@@ -68,6 +82,13 @@ impl OutgoingStream {
             sent_us: None,
             spacing: 0,
             counters: Sent::default(),
+        }
+    }
+
+    /// The first packet gets this sequence number. After that packet this does nothing.
+    pub fn begin_at(&mut self, sequence: u16) {
+        if self.sent_us.is_none() {
+            self.sequence = sequence.wrapping_sub(1);
         }
     }
 
@@ -240,5 +261,14 @@ mod tests {
         let mut out = OutgoingStream::new(SEED);
         send(&mut out, 0, source(0, 1), 65535, 0);
         assert_eq!(out.source_sequence(101), 0);
+    }
+
+    #[test]
+    fn the_next_owner_begins_ahead_of_the_last_one_and_never_just_before_the_wrap() {
+        for packets in (0..=u16::MAX).step_by(7) {
+            let last = first_sequence(4711, 0, 1).wrapping_add(packets);
+            let next = first_sequence(4711, u64::from(packets) * 20, 2);
+            assert!((500..=750).contains(&next.wrapping_sub(last)) && next < 65_300, "{last}, then {next}");
+        }
     }
 }

@@ -1,15 +1,15 @@
 //! PINs that people type at phones: who guesses is stopped, from however many phones and at whichever nodes he tries.
 
 use super::Step;
-use crate::config::Extension;
+use crate::config::{Extension, Room};
+use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::Refusal;
+use crate::records::Guesses;
 use crate::tables::State;
 
 /// Calls that want the PIN of one extension and don't get it. In each it can be typed three times.
 const TRIES_MAX: u32 = 5;
-/// Within this time.
-const WITHIN_MS: u64 = 30 * 60_000;
 
 impl State {
     /// Somebody is about to be asked for the PIN of this extension.
@@ -20,19 +20,35 @@ impl State {
         whose: &str,
     ) -> Result<(), Refusal> {
         let Some(own) = self.extension(tenant, whose).cloned() else { return Ok(()) };
-        let is_new = own.pin_tries == 0 || step.now.since_ms(own.pin_tried) > WITHIN_MS;
-        let (tries, since) = if is_new { (0, step.now) } else { (own.pin_tries, own.pin_tried) };
-        if tries >= TRIES_MAX {
+        if own.guesses.at(step.now) >= TRIES_MAX {
             return Err(step.limit_hit(tenant, &format!("tries of the PIN of {whose}"), TRIES_MAX));
         }
-        self.put_resource(tenant, Extension { pin_tries: tries + 1, pin_tried: since, ..own });
+        self.put_resource(tenant, Extension { guesses: own.guesses.and_one(step.now), ..own });
         Ok(())
     }
 
-    /// It was right.
+    /// Somebody has typed a wrong PIN at the door of a room.
+    pub(super) fn count_guess(
+        &mut self,
+        step: &mut Step<'_>,
+        tenant: TenantId,
+        name: &str,
+        is_outside: bool,
+    ) {
+        let room = self.find::<Room>(tenant, name).filter(|room| !room.refuses_pins(is_outside, step.now));
+        let Some(mut room) = room.cloned() else { return };
+        let guesses = if is_outside { &mut room.guesses_outside } else { &mut room.guesses_inside };
+        *guesses = guesses.and_one(step.now);
+        if room.refuses_pins(is_outside, step.now) {
+            step.event(Some(tenant), EventKind::LimitHit(format!("tries of the PIN of room {name}")));
+        }
+        self.put_resource(tenant, room);
+    }
+
+    /// The PIN of this extension was right.
     pub(super) fn forget_pin_tries(&mut self, tenant: TenantId, whose: &str) {
         if let Some(own) = self.extension(tenant, whose).cloned() {
-            self.put_resource(tenant, Extension { pin_tries: 0, ..own });
+            self.put_resource(tenant, Extension { guesses: Guesses::default(), ..own });
         }
     }
 }
@@ -40,7 +56,6 @@ impl State {
 #[cfg(test)]
 mod tests {
     use crate::config::{ConfigChange, Secret};
-    use crate::event::EventKind;
     use crate::fixture::*;
     use crate::outcome::Refusal;
     use crate::{CallChange, Command, NewCall, Program, StepKind};
@@ -92,12 +107,12 @@ mod tests {
             "{refused:?}"
         );
         assert!(refused.events.iter().any(|event| matches!(event.kind, EventKind::LimitHit(_))));
-        let later = 2_000 + WITHIN_MS + 1;
+        let later = 2_000 + Guesses::WITHIN_MS + 1;
         assert!(call(&mut state, 7, later).0);
-        assert_eq!(state.extension(TenantId(1), "102").unwrap().pin_tries, 1);
+        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses.count, 1);
         at(&mut state, later, asks(8));
         let program = Some(program("+442079460000"));
         at(&mut state, later, checkpoint(8, CallChange { program, ..CallChange::default() }));
-        assert_eq!(state.extension(TenantId(1), "102").unwrap().pin_tries, 0, "he knows it");
+        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses.count, 0, "he knows it");
     }
 }

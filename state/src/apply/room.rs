@@ -112,6 +112,7 @@ impl State {
                 let others = seated.iter().filter(|other| *other != call);
                 others.for_each(|other| self.mute_unless_moderator(step, *other));
             }
+            RoomChange::WrongPin { is_outside } => self.count_guess(step, tenant, room, *is_outside),
             RoomChange::Lock { by, on } => {
                 by.iter().try_for_each(is_there)?;
                 let Some(by) = by.or(seated.first().copied()) else {

@@ -205,6 +205,7 @@ impl Draft<'_> {
             wanted.over(former).map_err(|error| PlanError { what: path(), why: error.to_string() })?;
         let completed = now.complete(former, of.domain, self.edge);
         completed.map_err(|Unfit { field, why }| PlanError { what: format!("{}.{field}", path()), why })?;
+        former.into_iter().for_each(|former| now.keeps(former));
         let name = named::<T>(of.name, now.key());
         let line = match former {
             None => format!("+ {name}"),

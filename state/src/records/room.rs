@@ -50,4 +50,11 @@ pub enum RoomChange {
         #[n(2)]
         on: bool,
     },
+    /// Somebody has typed a wrong PIN.
+    #[n(4)]
+    WrongPin {
+        /// He is none of the tenant's extensions.
+        #[n(1)]
+        is_outside: bool,
+    },
 }

@@ -111,14 +111,10 @@ pub struct Extension {
     #[n(23, since = 2)]
     #[serde(skip)]
     pub busy_until: ClusterTime,
-    /// So many calls wanted its PIN since then, and had none that was right.
+    /// Calls that wanted its PIN, and had none that was right.
     #[n(24, since = 2)]
     #[serde(skip)]
-    pub pin_tries: u32,
-    /// See [`Extension::pin_tries`].
-    #[n(25, since = 2)]
-    #[serde(skip)]
-    pub pin_tried: ClusterTime,
+    pub guesses: crate::records::Guesses,
 }
 
 /// In [`Extension::refuses`]: whoever shows no number.
@@ -289,7 +285,7 @@ impl Resource for Extension {
     fn keeps(&mut self, former: &Extension) {
         // Who has forgotten it gets another one.
         if self.pin == former.pin {
-            (self.pin_tries, self.pin_tried) = (former.pin_tries, former.pin_tried);
+            self.guesses = former.guesses;
         }
     }
 

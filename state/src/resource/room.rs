@@ -6,7 +6,8 @@ use tandem_record::Record;
 use utoipa::ToSchema;
 
 use super::{Kind, Live, Reference, Resource, Unfit, check_name, is_number};
-use crate::ids::TenantId;
+use crate::ids::{ClusterTime, TenantId};
+use crate::records::Guesses;
 use crate::tables::State;
 
 /// A room for conferences. Whoever dials a number that leads there, or is led there by a callflow, hears all others who are in it.
@@ -50,6 +51,25 @@ pub struct Room {
     #[n(10)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub pages: bool,
+    /// Wrong PINs that the tenant's extensions have typed.
+    #[n(11, since = 2)]
+    #[serde(skip)]
+    pub guesses_inside: Guesses,
+    /// Those of callers from outside. They count apart, so that a stranger locks no colleague out.
+    #[n(12, since = 2)]
+    #[serde(skip)]
+    pub guesses_outside: Guesses,
+}
+
+/// Wrong PINs after which a room takes none, until they are forgotten.
+const GUESSES_MAX: u32 = 20;
+
+impl Room {
+    /// Whether too many wrong PINs have come from this side of late.
+    pub fn refuses_pins(&self, is_outside: bool, now: ClusterTime) -> bool {
+        let guesses = if is_outside { self.guesses_outside } else { self.guesses_inside };
+        guesses.at(now) >= GUESSES_MAX
+    }
 }
 
 /// The most people that a room can have: they are all at one node.
@@ -71,6 +91,8 @@ impl Default for Room {
             record: false,
             calls: Vec::new(),
             pages: false,
+            guesses_inside: Guesses::default(),
+            guesses_outside: Guesses::default(),
         }
     }
 }
@@ -82,6 +104,11 @@ impl Resource for Room {
     const LIVE: &'static [Live] = &[
         Live { name: "present", what: "who is in it, the first one first", value: present },
         Live { name: "locked", what: "whether a moderator lets nobody else in", value: locked },
+        Live {
+            name: "pins_refused",
+            what: "from where too many wrong PINs came: inside, outside",
+            value: pins_refused,
+        },
     ];
 
     fn key(&self) -> &str {
@@ -124,6 +151,13 @@ impl Resource for Room {
         }
     }
 
+    /// Another PIN opens the door again.
+    fn keeps(&mut self, former: &Room) {
+        if (&self.pin, &self.moderator_pin) == (&former.pin, &former.moderator_pin) {
+            (self.guesses_inside, self.guesses_outside) = (former.guesses_inside, former.guesses_outside);
+        }
+    }
+
     fn refers_to(&self) -> Vec<Reference> {
         let moderators = self.moderators.iter();
         moderators.map(|number| Reference { kind: Kind::Extension, key: number.clone() }).collect()
@@ -141,6 +175,15 @@ fn present(state: &State, tenant: TenantId, room: &str) -> Value {
 
 fn locked(state: &State, tenant: TenantId, room: &str) -> Value {
     state.is_locked(tenant, room).into()
+}
+
+fn pins_refused(state: &State, tenant: TenantId, room: &str) -> Value {
+    let room = state.find::<Room>(tenant, room);
+    let is_refused = |is_outside| room.is_some_and(|room| room.refuses_pins(is_outside, state.time));
+    [("inside", false), ("outside", true)]
+        .into_iter()
+        .filter_map(|(side, is_outside)| is_refused(is_outside).then_some(side))
+        .collect()
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use tandem_media::plan::{Carries, Clip, Codec, EndPlan, MediaPlan, NodePlan, PayloadType, Sound};
 use tandem_media::srtp::{Keys, MasterKey, Secret, Suite};
+use tandem_media::stream;
 use tandem_sip::message::Message;
 use tandem_sip::sdp::crypto::Crypto;
 use tandem_sip::sdp::relay::{self, Ours};
@@ -13,6 +14,7 @@ use tandem_state::LegDirection;
 
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::{Call, Chore, Phase, wire};
+use crate::machine::Now;
 use crate::trunks::Line;
 
 /// An INVITE without a description, or with one that has sound in plain RTP or a fax, can be relayed.
@@ -321,6 +323,11 @@ fn is_nowhere(ip: IpAddr) -> bool {
 }
 
 impl Call {
+    /// The RTP sequence number with which its streams begin at the node that has it from now on.
+    pub fn first_sequence(&self, now: Now) -> u16 {
+        stream::first_sequence(self.id.0, now.cluster.since_ms(self.start), self.epoch.0)
+    }
+
     /// The plan for what the call is doing: the caller with the winner, or with the one whose early media it hears, or with the switch.
     pub(super) fn set_media(&mut self) {
         if let Some(plan) = self.plan_of_flow() {

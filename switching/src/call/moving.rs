@@ -138,6 +138,11 @@ impl Call {
     pub(super) fn leave_to_successor(&mut self) {
         match self.frozen.take() {
             Some(frozen) => {
+                // What the switch says itself ends now, or the phone would hear two nodes at once.
+                if let Some(mut plan) = self.plan_of_flow() {
+                    plan.ends.iter_mut().for_each(|end| end.may_receive = false);
+                    self.put(Chore::SetMedia(plan));
+                }
                 self.put(Chore::LeaveMedia);
                 let (requests, hang_up) = frozen.into_legacy();
                 if !requests.is_empty() {

@@ -431,7 +431,7 @@ impl Call {
         let ends = [end].into_iter().chain(asked).collect();
         // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
         let watch_silence = self.caller.hold != Hold::Held && !is_wired;
-        Some(MediaPlan { ends, links: Vec::new(), nodes, watch_silence })
+        Some(MediaPlan { ends, nodes, watch_silence, ..MediaPlan::default() })
     }
 
     /// Somebody pressed a key.
