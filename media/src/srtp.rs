@@ -4,6 +4,8 @@
 //! An end with [`Keys`] has a [`Srtp`]: what comes there is opened before anything looks at it, and what goes there is sealed last. So
 //! everything between sees plain RTP.
 
+mod sources;
+
 use std::borrow::Cow;
 use std::fmt;
 
@@ -14,6 +16,7 @@ use ctr::cipher::{KeyIvInit, StreamCipher};
 use hmac::{Hmac, Mac};
 use sha1::Sha1;
 
+use self::sources::Sources;
 use crate::packet::{self, HEADER_LEN};
 
 /// What sealing adds to a packet at most: the tag, and the index of SRTCP.
@@ -30,8 +33,6 @@ const GCM_SALT_LEN: usize = 12;
 /// RTCP's own header and the sender's SSRC are not encrypted.
 const RTCP_CLEAR_LEN: usize = 8;
 const ENCRYPTED: u32 = 1 << 31;
-/// Sources of one end that are told apart.
-const SOURCES_MAX: usize = 4;
 /// Who goes on with a stream does not know how often its sequence numbers began anew. Within a day it is no more often than this.
 const ROLLOVERS_MAX: u64 = 64;
 
@@ -228,7 +229,7 @@ impl Srtp {
         Some(sealed.len())
     }
 
-    /// Opens a packet in place; gives how long it is then. `None`: it is not the far end's.
+    /// Opens a packet in place; gives how long it is then. `None`: it is not the far end's, or it came before.
     pub fn unprotect(&mut self, packet: &mut [u8]) -> Option<usize> {
         let tag_len = self.keys.suite.tag_len();
         let len = packet.len().checked_sub(tag_len).filter(|len| *len >= HEADER_LEN)?;
@@ -244,8 +245,7 @@ impl Srtp {
             false => return None,
             true => (1..ROLLOVERS_MAX).map(|times| guessed + (times << 16)).find(|index| opens(*index))?,
         };
-        self.heard.note(header.ssrc, index);
-        Some(len)
+        self.heard.note(header.ssrc, index).then_some(len)
     }
 
     /// The same for RTCP.
@@ -443,38 +443,6 @@ fn clear_len(packet: &[u8]) -> Option<usize> {
     Some(behind_sources + 4 + usize::from(u16::from_be_bytes(*words)) * 4)
 }
 
-/// The greatest index of each source (section 3.3.1).
-#[derive(Debug, Default)]
-struct Sources(Vec<(u32, u64)>);
-
-impl Sources {
-    fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// The index that is nearest to the greatest one.
-    fn index(&self, ssrc: u32, sequence: u16) -> u64 {
-        let Some((_, greatest)) = self.0.iter().find(|(source, _)| *source == ssrc) else {
-            return sequence.into();
-        };
-        let here = (greatest & !0xffff) | u64::from(sequence);
-        let near = [Some(here), here.checked_add(1 << 16), here.checked_sub(1 << 16)];
-        near.into_iter().flatten().min_by_key(|index| index.abs_diff(*greatest)).unwrap_or(here)
-    }
-
-    /// An older source makes room.
-    fn note(&mut self, ssrc: u32, index: u64) {
-        if let Some((_, greatest)) = self.0.iter_mut().find(|(source, _)| *source == ssrc) {
-            *greatest = index.max(*greatest);
-            return;
-        }
-        if self.0.len() >= SOURCES_MAX {
-            self.0.remove(0);
-        }
-        self.0.push((ssrc, index));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -533,7 +501,7 @@ mod tests {
         for suite in [Suite::Long, Suite::Gcm] {
             let (mut one, mut other) = ends(suite);
             let mut out = [0; 400];
-            for sequence in [65_534, 65_535, 0, 1, 65_535] {
+            for sequence in [65_533, 65_534, 0, 1, 65_535] {
                 let len = one.protect(&rtp(sequence), &mut out).unwrap();
                 assert!(other.unprotect(&mut out[..len]).is_some(), "{sequence}");
             }
@@ -594,5 +562,17 @@ mod tests {
             assert_eq!(Keys::agreed(&parts.concat(), suite, true).unwrap().ours, keys.theirs);
             assert!(Keys::agreed(&parts.concat()[..40], suite, false).is_none());
         }
+    }
+
+    #[test]
+    fn a_packet_that_is_sent_again_is_not_heard_again_and_a_late_one_is_heard() {
+        let (mut one, mut other) = ends(Suite::Long);
+        let is_heard = |sequence| {
+            let mut out = [0; 400];
+            let len = one.protect(&rtp(sequence), &mut out).unwrap();
+            other.unprotect(&mut out[..len]).is_some()
+        };
+        let heard = [10, 12, 10, 11, 11, 500, 12, 499].map(is_heard);
+        assert_eq!(heard, [true, true, false, true, false, true, false, true]);
     }
 }

@@ -1,0 +1,57 @@
+//! How far each source of an encrypted stream has come (RFC 3711 section 3.3.1), and its replay list (section 3.3.2).
+
+/// Sources of one end that are told apart. The oldest makes room.
+const SOURCES_MAX: usize = 4;
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct Sources(Vec<Source>);
+
+#[derive(Debug)]
+struct Source {
+    ssrc: u32,
+    greatest: u64,
+    /// Bit n is set when the packet n before the greatest index has come.
+    seen: u128,
+}
+
+impl Sources {
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The index that is nearest to the greatest one.
+    pub(super) fn index(&self, ssrc: u32, sequence: u16) -> u64 {
+        let Some(Source { greatest, .. }) = self.0.iter().find(|source| source.ssrc == ssrc) else {
+            return sequence.into();
+        };
+        let here = (greatest & !0xffff) | u64::from(sequence);
+        let near = [Some(here), here.checked_add(1 << 16), here.checked_sub(1 << 16)];
+        near.into_iter().flatten().min_by_key(|index| index.abs_diff(*greatest)).unwrap_or(here)
+    }
+
+    /// Notes a packet. False: it came before, or is too old to tell.
+    pub(super) fn note(&mut self, ssrc: u32, index: u64) -> bool {
+        if let Some(source) = self.0.iter_mut().find(|source| source.ssrc == ssrc) {
+            return source.note(index);
+        }
+        if self.0.len() >= SOURCES_MAX {
+            self.0.remove(0);
+        }
+        self.0.push(Source { ssrc, greatest: index, seen: 1 });
+        true
+    }
+}
+
+impl Source {
+    fn note(&mut self, index: u64) -> bool {
+        let distance = u32::try_from(index.abs_diff(self.greatest)).unwrap_or(u32::MAX);
+        if index > self.greatest {
+            (self.greatest, self.seen) = (index, self.seen.unbounded_shl(distance) | 1);
+            return true;
+        }
+        let fresh = 1_u128.unbounded_shl(distance) & !self.seen;
+        self.seen |= fresh;
+        fresh != 0
+    }
+}
