@@ -103,6 +103,8 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     assert_eq!(entered["balance"], "5.00", "{entered}");
     assert_eq!(demo.cli(2, &["account", "adjust", "acme", "-5.000001", "--reason", "a slip"]).0, 1);
     eventually(SOON, "the entry elsewhere", || (balance(&demo, 1) == amounts("5.00", "0.00")).then_some(()));
+    let (_, exported) = demo.get(1, "/v1/config").expect("the node answers");
+    assert!(exported.contains(r#""balance":"5.00""#), "an export has the present balance: {exported}");
     (1..=3).for_each(|node| {
         let agree = |found: (String, String)| found.1.ends_with("agree").then_some(());
         eventually(SOON, "the books to be added up", || demo.finding(node, node, "books").and_then(agree));

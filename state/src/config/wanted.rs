@@ -71,7 +71,7 @@ macro_rules! tenant_of_the_file {
             /// A tenant as it is, with all it has.
             fn export(state: &State, id: TenantId, tenant: &Tenant, with_secrets: bool) -> WantedTenant {
                 WantedTenant {
-                    own: Given::all(tenant),
+                    own: Given::all(&with_present_balance(state, id, tenant)),
                     $($list: Some(exported::<$type>(state, id, with_secrets)),)*
                 }
             }
@@ -116,6 +116,15 @@ impl<'de> Visitor<'de> for Fields {
         }
         Ok(WantedTenant { own: tenant.own.check()?, ..tenant })
     }
+}
+
+/// A cluster that is made from the file must not give spent money back.
+fn with_present_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant {
+    let mut tenant = tenant.clone();
+    if let Some((terms, account)) = tenant.account.as_mut().zip(state.accounts.get(&id)) {
+        terms.balance = account.balance;
+    }
+    tenant
 }
 
 fn exported<T: Listed>(state: &State, owner: TenantId, with_secrets: bool) -> Vec<Given<T>> {
