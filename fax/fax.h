@@ -6,6 +6,7 @@
 /* One fax, and how it went. */
 struct fax {
     bool sends;
+    int pages_to_send;
     const char *tiff;
     /* What this machine calls itself. */
     const char *number;

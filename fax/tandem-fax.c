@@ -39,7 +39,7 @@ int main(int argc, char **argv)
     TIFFSetWarningHandler(NULL);
     TIFFSetErrorHandler(NULL);
     struct fax fax = { .sends = sends, .tiff = "fax.tiff", .number = argc > 3 ? argv[3] : "", .remark = "the call ended" };
-    if (sends && gather(".", fax.tiff) == 0)
+    if (sends && (fax.pages_to_send = gather(".", fax.tiff)) == 0)
         return report(false, 0, "there is no page that can be sent");
     converse(&fax);
     /* What came whole before the line broke is worth keeping. */

@@ -6,6 +6,8 @@
  *   S  20 ms of sound: 160 samples of 16 bits, in this machine's order of bytes. It is answered by one S.
  *   T  20 ms of T.38 have passed; the number is the highest bit rate. It is answered by any count of P, then one T.
  *   P  An IFP packet. The number is its sequence number when it comes, and how often to send it when it goes.
+ *
+ * The number of an S or T that goes is 1 once the other machine has confirmed the last page that was to be sent.
  */
 #include "fax.h"
 
@@ -61,6 +63,14 @@ static int pages_of(t30_state_t *t30)
     t30_stats_t stats;
     t30_get_transfer_statistics(t30, &stats);
     return stats.pages_tx > stats.pages_rx ? stats.pages_tx : stats.pages_rx;
+}
+
+/* Known before the goodbye (DCN), at which most machines hang up at once. */
+static bool is_delivered(const struct terminal *terminal)
+{
+    t30_stats_t stats;
+    t30_get_transfer_statistics(terminal->t30, &stats);
+    return terminal->fax->sends && stats.pages_tx == terminal->fax->pages_to_send && stats.current_status == T30_ERR_OK;
 }
 
 static void over(t30_state_t *t30, void *of, int code)
@@ -131,13 +141,13 @@ static bool answer(struct terminal *terminal, struct message *message)
             return false;
         fax_rx(terminal->modem, message->samples, FRAME);
         fax_tx(terminal->modem, said, FRAME);
-        give(SOUND, 0, said, sizeof said);
+        give(SOUND, is_delivered(terminal), said, sizeof said);
         return true;
     case TICK:
         if (!terminal->t38 && !begin(terminal, message))
             return false;
         t38_terminal_send_timeout(terminal->t38, FRAME);
-        give(TICK, 0, "", 0);
+        give(TICK, is_delivered(terminal), "", 0);
         return true;
     case PACKET:
         if (terminal->t38 && message->length > 0)

@@ -96,18 +96,33 @@ impl Faxes {
 pub(crate) fn begin(shared: &Arc<Shared>, line: Line, fax: Fax) -> impl Future<Output = bool> + use<> {
     let (shared, wire) = (Arc::clone(shared), shared.faxes.admit(line.tenant, line.call));
     async move {
-        // Not by the call's id: a former owner on this machine may have left a folder.
-        let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", shared.draw()));
-        let outcome = async { carry_out(&shared, &line, &fax, &*wire?, &folder).await }.await;
-        let _ = tokio::fs::remove_dir_all(&folder).await;
+        let (call, tenant) = (line.call, line.tenant);
+        let outcome = async { run(shared, line, fax, wire?).await }.await;
         match &outcome {
             Ok(()) => metrics::counter!("tandem_faxes_total", "result" => "ok").increment(1),
             Err(error) => {
                 metrics::counter!("tandem_faxes_total", "result" => "failed").increment(1);
-                tracing::warn!(call = %line.call, tenant = %line.tenant, %error, "a fax did not go through");
+                tracing::warn!(%call, %tenant, %error, "a fax did not go through");
             }
         }
         outcome.is_ok()
+    }
+}
+
+/// Ends as soon as the outcome is known: a fax that was delivered must not be sent again because its receiver hung up first.
+async fn run(shared: Arc<Shared>, line: Line, fax: Fax, wire: Arc<Frames>) -> io::Result<()> {
+    let watched = Arc::clone(&wire);
+    let program = tokio::spawn(async move {
+        // Not by the call's id: a former owner on this machine may have left a folder.
+        let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", shared.draw()));
+        let outcome = carry_out(&shared, &line, &fax, &wire, &folder).await;
+        let _ = tokio::fs::remove_dir_all(&folder).await;
+        outcome
+    });
+    tokio::select! {
+        biased;
+        () = watched.delivered.notified() => Ok(()),
+        outcome = program => outcome?,
     }
 }
 

@@ -148,7 +148,7 @@ mod tests {
             first in 65_500..=u16::MAX,
         ) {
             let mut sender = Sender { sequence: first, ..Sender::default() };
-            let mut receiver = Receiver::default();
+            let mut receiver = Receiver { expected: Some(first) };
             for row in rows {
                 let sent: Vec<_> = row.iter().map(|packet| sender.wrap(packet, 1_400)).collect();
                 let came = receiver.take(sent.last().unwrap());

@@ -2,9 +2,9 @@
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
-use crate::support::eventually;
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::Phone;
+use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
@@ -185,6 +185,11 @@ fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_sessi
         calling.expect(&mut taken, 200);
         await_letter(&demo, "acme");
         is_over.store(true, Ordering::Relaxed);
+    });
+    // Machines hang up as soon as they have all.
+    called.bye(&mut sent);
+    eventually(SOON, "it is not sent again", || {
+        demo.items(1, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }
 

@@ -3,7 +3,7 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
-use crate::support::phone::Phone;
+use crate::support::phone::{Call, Phone};
 use crate::support::rtp::End;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
@@ -186,7 +186,7 @@ fn a_caller_at_another_node_hears_one_stream_at_a_time_and_a_guesser_of_pins_is_
         let mut phone = Phone::registered(&demo, account, node);
         let mut call = phone.call("800");
         let answer = phone.expect(&mut call, 200);
-        let end = End::new(phone.audio(), Phone::audio_of(&answer));
+        let end = End::new(phone.audio(), Call::audio_of(&answer));
         (phone, call, end)
     };
     let _ann = at_the_door(&a, 1);

@@ -2,6 +2,7 @@
 
 use crossbeam_queue::ArrayQueue;
 use tandem_media::wire::{Samples, Speaks, T38};
+use tokio::sync::Notify;
 
 /// Frames or datagrams that wait at either side at most: a second of them. The oldest go first.
 const WAITING_MAX: usize = 50;
@@ -15,6 +16,8 @@ pub(super) struct Frames {
     pub(super) said: ArrayQueue<Samples>,
     pub(super) datagrams_heard: ArrayQueue<Datagram>,
     pub(super) datagrams_said: ArrayQueue<Datagram>,
+    /// The other machine has confirmed the last page.
+    pub(super) delivered: Notify,
 }
 
 /// 20 ms on the line.
@@ -39,6 +42,7 @@ impl Default for Frames {
             said: ArrayQueue::new(WAITING_MAX),
             datagrams_heard: ArrayQueue::new(WAITING_MAX),
             datagrams_said: ArrayQueue::new(WAITING_MAX),
+            delivered: Notify::new(),
         }
     }
 }

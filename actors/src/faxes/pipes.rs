@@ -13,6 +13,7 @@ use super::frames::{Datagram, Frame, Frames};
 const SOUND: u8 = b'S';
 const TICK: u8 = b'T';
 const PACKET: u8 = b'P';
+const DELIVERED: u16 = 1;
 /// One datagram is sent so often at most.
 const COPIES_MAX: u16 = 3;
 
@@ -46,7 +47,7 @@ impl Pipes {
 
     async fn sound(&mut self, wire: &Frames, heard: &Samples) -> io::Result<()> {
         self.write(SOUND, 0, heard.map(i16::to_ne_bytes).as_flattened()).await?;
-        let (_, _, octets) = self.read().await?;
+        let (_, _, octets) = self.read(wire).await?;
         let said: [[u8; 2]; FRAME] = octets.as_chunks().0.try_into().map_err(io::Error::other)?;
         wire.said.force_push(said.map(i16::from_ne_bytes));
         Ok(())
@@ -61,7 +62,7 @@ impl Pipes {
                 self.write(PACKET, sequence, packet).await?;
             }
         }
-        while let (PACKET, copies, packet) = self.read().await? {
+        while let (PACKET, copies, packet) = self.read(wire).await? {
             let datagram = self.sender.wrap(&packet, agreed.datagram_max.into());
             (0..copies.clamp(1, COPIES_MAX)).for_each(|_| Datagram::put(&wire.datagrams_said, &datagram));
         }
@@ -75,11 +76,14 @@ impl Pipes {
         self.input.write_all(body).await
     }
 
-    async fn read(&mut self) -> io::Result<(u8, u16, Vec<u8>)> {
+    async fn read(&mut self, wire: &Frames) -> io::Result<(u8, u16, Vec<u8>)> {
         self.input.flush().await?;
         let (kind, number) = (self.output.read_u8().await?, self.output.read_u16().await?);
         let mut body = vec![0; self.output.read_u16().await?.into()];
         self.output.read_exact(&mut body).await?;
+        if kind != PACKET && number == DELIVERED {
+            wire.delivered.notify_one();
+        }
         Ok((kind, number, body))
     }
 }

@@ -33,8 +33,8 @@ pub struct Stand {
     pub is_done: bool,
 }
 
-/// The log hears of it before the call ends.
-const SETTLES: Span = Span::seconds(1);
+/// The machines say goodbye, and the log hears of it, before the call ends.
+const SETTLES: Span = Span::seconds(3);
 
 impl Kind for Fax {
     type Stand = Stand;

@@ -158,7 +158,8 @@ fn fitted(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
 pub fn renewed(last: &Sdp, theirs: Option<&Sdp>, ours: &Ours<'_>) -> Sdp {
     let mut sdp = rewrite(last, ours);
     for (at, line) in sdp.media.iter_mut().enumerate() {
-        let far = theirs.and_then(|theirs| theirs.media.get(at));
+        // Gateways answer one line of T.38 with two, the former sound first.
+        let far = theirs.and_then(|theirs| theirs.media.get(at)).filter(|far| far.kind == line.kind);
         if far.is_some_and(|far| far.port == 0) {
             *line = rejected(line);
         }

@@ -61,11 +61,12 @@ impl Call {
             return;
         }
         let (port, is_t38) = (leg.media.here.port(), leg.t38().is_some());
-        let (line, wait_ms) = match running.faxing {
-            Some(Faxing::Offers) if !is_t38 => {
-                running.faxing = Some(Faxing::Accepts);
-                (Terms::OWN.line(port), OFFER_AFTER_MS)
-            }
+        let faxing = running.faxing;
+        if faxing == Some(Faxing::Offers) {
+            running.faxing = Some(Faxing::Accepts);
+        }
+        let (line, wait_ms) = match faxing {
+            Some(Faxing::Offers) if !is_t38 => (Terms::OWN.line(port), OFFER_AFTER_MS),
             None if is_t38 => (own::line(port), 0),
             Some(_) | None => return,
         };
