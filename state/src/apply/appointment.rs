@@ -160,12 +160,17 @@ impl State {
         let who = self.who_is_served(call).number.clone();
         let own = self.extension(call.tenant, &who).is_some().then(|| who.clone());
         for number in room.calls.iter().filter(|number| **number != who) {
+            // An extension pays for each call. So a stranger has nobody called outside.
+            let by = own.clone().unwrap_or_else(|| number.clone());
+            if self.extension(call.tenant, &by).is_none() {
+                continue;
+            }
             let one = Appointment {
                 id: format!("{}-{}-{number}", room.name, call.id),
                 calls: if room.pages { format!("{INTERCOM}{number}") } else { number.clone() },
                 at: step.now,
                 to: Purpose::Room(room.name.clone()),
-                by: own.clone().unwrap_or_else(|| number.clone()),
+                by,
                 is_of_room: true,
                 ..Appointment::default()
             };
@@ -183,7 +188,8 @@ impl State {
                 && one.calls == party.number
         };
         let is_full = self.config.appointments.len() >= APPOINTMENTS_MAX;
-        if is_full || party.number.is_empty() || self.callbacks(call.tenant).any(is_there) {
+        let is_gone = self.find::<Queue>(call.tenant, &queued.queue).is_none();
+        if is_full || is_gone || party.number.is_empty() || self.callbacks(call.tenant).any(is_there) {
             return self.tell_queue(step, call, &queued, QueueStep::Left);
         }
         self.tell_queue(step, call, &queued, QueueStep::Postponed);

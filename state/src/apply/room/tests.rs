@@ -89,3 +89,15 @@ fn of_those_who_come_at_once_only_so_many_find_a_place() {
     let expected = [(1, RoomStep::Entered), (2, RoomStep::Entered), (3, RoomStep::Full), (4, RoomStep::Full)];
     assert_eq!(came, expected.map(|one| vec![one]));
 }
+
+#[test]
+fn a_stranger_who_opens_a_room_has_extensions_called_and_nobody_outside() {
+    let mut state = acme();
+    let calls = ["+442079460000", "777", "102"].map(String::from).into();
+    let room = Room { name: "board".into(), calls, ..Room::default() };
+    run(&mut state, propose(1, 51, configure(vec![ConfigChange::put("acme", room)])));
+    let Command::CreateCall { node_epoch, call, invite } = comes(1, 1, false) else { unreachable!() };
+    let call = NewCall { from: party("+441"), ..call };
+    run(&mut state, propose(1, 52, Command::CreateCall { node_epoch, call, invite }));
+    assert!(state.config.appointments.values().map(|one| one.calls.as_str()).eq(["102"]));
+}
