@@ -34,12 +34,11 @@ impl State {
         if call.tape.as_ref().map_or(legs.is_empty(), |tape| tape.legs == legs) {
             return;
         }
+        let wanted = call.tape.as_ref().and_then(|tape| tape.wanted);
         self.end_tape(step, call);
-        if talks {
-            call.tape = Some(Tape { legs, since: None });
-            if self.is_always_recorded(call) {
-                self.begin_tape(step, call, &terms);
-            }
+        call.tape = (talks || wanted.is_some()).then_some(Tape { legs, since: None, wanted });
+        if talks && (self.tapes_room(call) || wanted.unwrap_or_else(|| self.is_always_recorded(call))) {
+            self.begin_tape(step, call, &terms);
         }
     }
 
@@ -50,7 +49,6 @@ impl State {
     fn is_always_recorded(&self, call: &Call) -> bool {
         let queue = queue_of(call).and_then(|queue| self.find::<Queue>(call.tenant, queue));
         queue.is_some_and(|queue| queue.record)
-            || self.tapes_room(call)
             || self.extensions_in(call).any(|recorded| recorded == Recorded::Always)
     }
 
@@ -128,7 +126,7 @@ impl State {
         on: Option<bool>,
     ) -> Outcome {
         let mut call = self.calls.get(&id).cloned().ok_or(crate::outcome::Refusal::NoCall)?;
-        let Some(tape) = call.tape.as_ref() else {
+        let Some(tape) = call.tape.as_ref().filter(|tape| !tape.legs.is_empty()) else {
             let why = match self.recording_terms(call.tenant) {
                 Some(_) => "does not talk",
                 None => "can't be recorded: its tenant has no `recording`",
@@ -141,6 +139,7 @@ impl State {
             return Err(invalid("by", "may not record calls"));
         }
         let on = on.unwrap_or(tape.since.is_none());
+        call.tape.iter_mut().for_each(|tape| tape.wanted = Some(on));
         if by.is_none() {
             let verb = if on { "record" } else { "stop recording" };
             step.effects.push(Effect::Audit(format!("{verb} call {id}")));

@@ -111,3 +111,14 @@ fn what_is_kept_long_enough_is_removed() {
     run_at(&mut state, 61_001, propose(1, 62, Command::Tick));
     assert_eq!(left(&state), "b");
 }
+
+#[test]
+fn a_pause_and_a_recording_on_demand_both_hold_when_the_call_moves() {
+    for (who, after_the_move) in [(ALWAYS, vec![]), ("+441", vec![TapeStep::Stopped, started_tape(1)])] {
+        let mut state = acme(RecordingTerms::default());
+        run(&mut state, propose(1, 60, create_call(1)));
+        run(&mut state, propose(1, 61, talk(1, [who, "102"], 2_000)));
+        run(&mut state, propose(1, 62, Command::Tape { call: CallId(1), by: Some("102".into()), on: None }));
+        assert_eq!(told(&run(&mut state, propose(1, 63, talk(1, [who, "102"], 3_000)))), after_the_move);
+    }
+}
