@@ -1,89 +1,44 @@
 //! What a calendar says (RFC 5545): when its owner is busy.
 
+mod series;
 mod zone;
 
-use calcard::common::PartialDateTime;
 use calcard::common::timezone::Tz;
-use calcard::icalendar::dates::TimeOrDelta;
-use calcard::icalendar::{
-    ICalendar, ICalendarComponent, ICalendarComponentType, ICalendarProperty, ICalendarStatus,
-    ICalendarTransparency, ICalendarValue,
-};
 use calcard::{Entry, Parser};
 use quick_xml::Reader;
 use quick_xml::events::Event;
 use tandem_state::config::{ConfigChange, Extension};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 
+use self::series::Series;
 use self::zone::OwnZones;
 
 /// From when to when.
 pub type Busy = (ClusterTime, ClusterTime);
 
-/// Occurrences of all events of a calendar at most: they are counted from the first one, however long ago that was.
-const OCCURRENCES_MAX: usize = 100_000;
-/// No clock is further from UTC.
-const DAY_S: u64 = 24 * 3_600;
+/// Occurrences that are looked at for one person at most: they are counted from the first one, however long ago that was.
+const OCCURRENCES_MAX: usize = 2_000_000;
 
 /// When its owner is busy within this time; its events without a time zone are those of `zone`.
 pub fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
     let zone: Tz = zone.parse().unwrap_or_default();
     let mut parser = Parser::new(text);
-    let mut busy = Vec::new();
+    let (mut busy, mut left) = (Vec::new(), OCCURRENCES_MAX);
     loop {
         match parser.entry() {
-            Entry::ICalendar(mut calendar) => {
-                end_rules(&mut calendar, until);
-                busy.extend(occurrences(&calendar, zone));
+            Entry::ICalendar(calendar) => {
+                let zones = OwnZones::of(&calendar, until);
+                for series in Series::all(&calendar) {
+                    let all = series.busy((zone, &zones), until, &mut left).into_iter();
+                    busy.extend(all.filter(|(begins, ends)| *begins < until && *ends > from));
+                }
             }
             Entry::Eof => break,
             _ => {}
         }
     }
-    busy.retain(|(begins, ends)| *begins < until && *ends > from);
     busy.sort_unstable();
     busy
-}
-
-/// Makes what repeats end soon after `until`. Else the first endless event uses up all occurrences, and hides the others.
-fn end_rules(calendar: &mut ICalendar, until: ClusterTime) {
-    let last = PartialDateTime::from_utc_timestamp((until.0 / 1_000 + DAY_S).cast_signed());
-    let entries = calendar.components.iter_mut().flat_map(|component| &mut component.entries);
-    for value in entries.flat_map(|entry| &mut entry.values) {
-        if let ICalendarValue::RecurrenceRule(rule) = value
-            && rule.count.is_none()
-            && rule.until.as_ref().is_none_or(|end| end.year > last.year)
-        {
-            rule.until = Some(last.clone());
-        }
-    }
-}
-
-fn occurrences(calendar: &ICalendar, zone: Tz) -> Vec<Busy> {
-    let time = |ms: i64| u64::try_from(ms).map(ClusterTime).unwrap_or_default();
-    let zones = OwnZones::of(calendar);
-    let all = calendar.expand_dates(zone, OCCURRENCES_MAX).events.into_iter();
-    let spans = all.filter_map(|event| {
-        let component = calendar.component_by_id(event.comp_id).filter(|component| is_busy(component))?;
-        let lasts = match event.end {
-            TimeOrDelta::Time(ends) => ends - event.start,
-            TimeOrDelta::Delta(lasts) => lasts,
-        };
-        let local_ms = event.start.naive_local().and_utc().timestamp_millis();
-        let begins = zones.start_ms(component, local_ms).unwrap_or(event.start.timestamp_millis());
-        Some((time(begins), time(begins.saturating_add(lasts.num_milliseconds()))))
-    });
-    spans.collect()
-}
-
-/// An event that takes place, and takes his time.
-fn is_busy(component: &ICalendarComponent) -> bool {
-    let has = |name: &ICalendarProperty, value: &ICalendarValue| {
-        component.property(name).is_some_and(|property| property.values.contains(value))
-    };
-    component.component_type == ICalendarComponentType::VEvent
-        && !has(&ICalendarProperty::Status, &ICalendarValue::Status(ICalendarStatus::Cancelled))
-        && !has(&ICalendarProperty::Transp, &ICalendarValue::Transparency(ICalendarTransparency::Transparent))
 }
 
 /// How the log hears until when somebody is busy by these, if that is news.
@@ -242,5 +197,29 @@ mod tests {
         );
         let summer = (at("2026-07-01T00:00:00Z"), at("2026-07-02T00:00:00Z"));
         assert_eq!(busy(&text, "Europe/Berlin", summer)[0].0, at("2026-07-01T11:30:00Z"));
+    }
+
+    #[test]
+    fn utc_is_utc_in_the_start_and_in_the_end_of_a_series() {
+        let begins = |event| busy(&calendar(&[event]), "America/New_York", day()).first().map(|busy| busy.0);
+        assert_eq!(
+            begins("DTSTART:20260105T090000Z DURATION:PT1H RRULE:FREQ=DAILY"),
+            Some(at("2026-12-24T09:00:00Z"))
+        );
+        let last = "DTSTART;TZID=Europe/Berlin:20260105T090000 DURATION:PT1H RRULE:FREQ=DAILY;UNTIL=20261224T080000Z";
+        assert_eq!(begins(last), Some(at("2026-12-24T08:00:00Z")));
+        assert_eq!(
+            begins("DTSTART:20260105T090000 DURATION:PT1H RRULE:FREQ=DAILY;UNTIL=20261224T135959Z"),
+            None
+        );
+    }
+
+    #[test]
+    fn a_moved_occurrence_frees_its_old_time_in_its_own_series_alone() {
+        let daily = "DTSTART:20260105T090000Z DURATION:PT1H RRULE:FREQ=DAILY SEQUENCE:0";
+        let moved = "RECURRENCE-ID:20261224T090000Z DTSTART:20261224T150000Z DURATION:PT1H SEQUENCE:1";
+        let text = calendar(&[daily, daily, moved]).replace("UID:3", "UID:2");
+        let begins: Vec<_> = busy(&text, "UTC", day()).into_iter().map(|busy| busy.0).collect();
+        assert_eq!(begins, [at("2026-12-24T09:00:00Z"), at("2026-12-24T15:00:00Z")]);
     }
 }

@@ -7,9 +7,12 @@ use calcard::common::timezone::Tz;
 use calcard::icalendar::{
     ICalendar, ICalendarComponent, ICalendarComponentType, ICalendarProperty, ICalendarValue,
 };
+use tandem_state::ClusterTime;
+
+use super::series::end_rules;
 
 /// Zones of one calendar that are read.
-const ZONES_MAX: usize = 16;
+pub(super) const ZONES_MAX: usize = 16;
 /// Changes of one zone's clock. Outlook's rules begin in 1601.
 const CHANGES_MAX: usize = 2_000;
 
@@ -17,9 +20,10 @@ const CHANGES_MAX: usize = 2_000;
 pub(super) struct OwnZones<'a>(BTreeMap<&'a str, BTreeMap<i64, i64>>);
 
 impl<'a> OwnZones<'a> {
-    pub(super) fn of(calendar: &'a ICalendar) -> Self {
+    pub(super) fn of(calendar: &'a ICalendar, until: ClusterTime) -> Self {
         let unknown = calendar.timezones().filter(|zone| zone.timezone().is_none()).take(ZONES_MAX);
-        let named = |zone| Some((value(zone, &ICalendarProperty::Tzid)?.as_text()?, changes(calendar, zone)));
+        let named =
+            |zone| Some((value(zone, &ICalendarProperty::Tzid)?.as_text()?, changes(calendar, zone, until)));
         OwnZones(unknown.filter_map(named).collect())
     }
 
@@ -31,11 +35,12 @@ impl<'a> OwnZones<'a> {
 }
 
 /// Summer and winter time begin again and again, as events do.
-fn changes(calendar: &ICalendar, zone: &ICalendarComponent) -> BTreeMap<i64, i64> {
+fn changes(calendar: &ICalendar, zone: &ICalendarComponent, until: ClusterTime) -> BTreeMap<i64, i64> {
     let observances = zone.component_ids.iter().filter_map(|id| calendar.component_by_id(*id).cloned());
     let as_event =
         |observance| ICalendarComponent { component_type: ICalendarComponentType::VEvent, ..observance };
-    let observances = ICalendar { components: observances.map(as_event).collect() };
+    let mut observances = ICalendar { components: observances.map(as_event).collect() };
+    end_rules(&mut observances, until);
     let onsets = observances.expand_dates(Tz::UTC, CHANGES_MAX).events.into_iter();
     let changes = onsets.filter_map(|onset| {
         Some((onset.start.timestamp_millis(), offset_ms(observances.component_by_id(onset.comp_id)?)?))
@@ -49,6 +54,9 @@ fn offset_ms(observance: &ICalendarComponent) -> Option<i64> {
     Some(minutes * if offset.tz_minus { -60_000 } else { 60_000 })
 }
 
-fn value<'a>(component: &'a ICalendarComponent, name: &ICalendarProperty) -> Option<&'a ICalendarValue> {
+pub(super) fn value<'a>(
+    component: &'a ICalendarComponent,
+    name: &ICalendarProperty,
+) -> Option<&'a ICalendarValue> {
     component.property(name)?.values.first()
 }
