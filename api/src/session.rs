@@ -139,7 +139,7 @@ impl Session {
         self.who.role == UserRole::Reseller && self.view.reseller(to) == Some(self.who.owner)
     }
 
-    fn is_operator(&self) -> bool {
+    pub(crate) fn is_operator(&self) -> bool {
         self.who.role == UserRole::Operator
     }
 

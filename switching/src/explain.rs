@@ -202,11 +202,12 @@ fn tell_money(
         },
     ));
     let left = known.view.left(tenant, from);
-    let cap = match known.view.capped(tenant) {
-        Some(cap) if cap <= left => ", because the provider's own spend cap leaves no more",
-        _ => "",
-    };
-    steps.push(("credit", format!("{left} can be spent now, with balance, credit and spend limits{cap}")));
+    steps.push(match known.view.capped(tenant) {
+        Some(cap) if cap <= left => {
+            ("cap", format!("{left} can be spent now, because the provider's own spend cap leaves no more"))
+        }
+        _ => ("credit", format!("{left} can be spent now, with balance, credit and spend limits")),
+    });
 }
 
 fn tell_carriers(

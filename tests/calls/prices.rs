@@ -100,4 +100,13 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     eventually(3 * SOON, "the list to come into force", || {
         [1, 3].iter().all(|node| demo.json(*node, &asked)["decision"]["target"] == "first").then_some(())
     });
+
+    // What the provider pays is no tenant's business.
+    let (_, made) = demo.ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme"}"#).expect("the node answers");
+    let made: Value = serde_json::from_str(&made).expect("JSON");
+    let token = made["token"].as_str().expect("a token");
+    let settings = [format!("TANDEM_API=http://{}:8080", demo.sip(1).ip()), format!("TANDEM_TOKEN={token}")];
+    let (_, told, _) = demo.cli_with(&settings, &asked);
+    assert!(told.contains("a minute") && !told.contains("three minutes"), "{told}");
+    assert!(demo.json(1, &asked).to_string().contains("three minutes"));
 }

@@ -11,6 +11,9 @@ use crate::query::{Path, Query};
 use crate::session::Session;
 use crate::views::ExplainedView;
 
+/// Steps that tell what the provider pays, and who its other tenants are: operators alone see them.
+const OF_PROVIDER: [&str; 2] = ["carrier", "cap"];
+
 /// Which call.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -38,5 +41,7 @@ pub(crate) async fn explain(
     }
     let explained = api.switch.explain(id, &from, &to);
     let none = || Problem::unavailable("this node takes no calls: ask another one");
-    Ok(session.answer(explained.ok_or_else(none)?))
+    let mut explained = explained.ok_or_else(none)?;
+    explained.steps.retain(|one| session.is_operator() || !OF_PROVIDER.contains(&one.step.as_str()));
+    Ok(session.answer(explained))
 }
