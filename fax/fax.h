@@ -10,7 +10,7 @@ struct fax {
     const char *tiff;
     /* What this machine calls itself. */
     const char *number;
-    bool is_over, is_ok;
+    bool is_agreed, is_over, is_ok;
     int pages;
     /* What the other machine calls itself; or why the fax failed. */
     char remark[192];

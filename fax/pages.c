@@ -2,13 +2,14 @@
 #include "fax.h"
 
 #include <dirent.h>
+#include <math.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <tiffio.h>
 
-enum { PAGES_MAX = 200, WIDTH = 1728, PATH_LENGTH = 4096 };
+enum { PAGES_MAX = 200, WIDTH = 1728, SIDE_MAX = 2400, PATH_LENGTH = 4096 };
 /* Lines of a page at most: a metre and a half. */
 enum { LINES_MAX = 12000 };
 /* Dots in an inch, of fine resolution. */
@@ -95,13 +96,57 @@ static int is_page(const struct dirent *entry)
     return strncmp(entry->d_name, "page-", 5) == 0 && end && strcmp(end, ".pbm") == 0;
 }
 
-static bool add_page(TIFF *to, const char *path)
+/* A picture as it stands on the fax: upright. */
+struct picture {
+    unsigned width, height;
+    bool is_turned;
+    unsigned char rows[SIDE_MAX][SIDE_MAX / 8];
+};
+
+static bool read_picture(struct picture *picture, const char *path)
 {
     FILE *from = fopen(path, "rb");
-    unsigned width = 0, lines = 0;
-    bool is_whole = from && fscanf(from, "P4 %u %u", &width, &lines) == 2 && fgetc(from) != EOF && width == WIDTH && lines > 0 && lines <= LINES_MAX;
+    unsigned width = 0, height = 0;
+    bool is_whole = from && fscanf(from, "P4 %u %u", &width, &height) == 2 && fgetc(from) != EOF && width > 0 && height > 1
+                    && width <= SIDE_MAX && height <= SIDE_MAX;
+    for (unsigned y = 0; y < height && is_whole; y++)
+        is_whole = fread(picture->rows[y], (width + 7) / 8, 1, from) == 1;
+    if (from)
+        fclose(from);
+    picture->is_turned = width > height;
+    picture->width = picture->is_turned ? height : width;
+    picture->height = picture->is_turned ? width : height;
+    return is_whole;
+}
+
+static bool is_black(const struct picture *picture, unsigned x, unsigned y)
+{
+    if (x >= picture->width || y >= picture->height)
+        return false;
+    unsigned row = picture->is_turned ? picture->width - 1 - x : y, column = picture->is_turned ? y : x;
+    return picture->rows[row][column / 8] & 0x80 >> column % 8;
+}
+
+/* A dot of the fax covers `wide` by `high` of the picture's, and is black if one of them is: thin lines stay. */
+static bool covers_black(const struct picture *picture, unsigned dot, unsigned line, double wide, double high)
+{
+    unsigned left = dot * wide, right = (dot + 1) * wide, top = line * high, bottom = (line + 1) * high;
+    for (unsigned y = top; y == top || y < bottom; y++)
+        for (unsigned x = left; x == left || x < right; x++)
+            if (is_black(picture, x, y))
+                return true;
+    return false;
+}
+
+/* As wide as a fax is, in its own proportions. A narrow strip is enlarged three times at most. */
+static bool add_page(TIFF *to, const char *path)
+{
+    static struct picture picture;
+    bool is_whole = read_picture(&picture, path);
     if (is_whole) {
-        TIFFSetField(to, TIFFTAG_IMAGEWIDTH, width);
+        double wide = fmax((double)picture.width / WIDTH, 1.0 / 3), high = wide * ACROSS / DOWN;
+        unsigned lines = picture.height / high;
+        TIFFSetField(to, TIFFTAG_IMAGEWIDTH, WIDTH);
         TIFFSetField(to, TIFFTAG_IMAGELENGTH, lines);
         TIFFSetField(to, TIFFTAG_BITSPERSAMPLE, 1);
         TIFFSetField(to, TIFFTAG_SAMPLESPERPIXEL, 1);
@@ -111,13 +156,14 @@ static bool add_page(TIFF *to, const char *path)
         TIFFSetField(to, TIFFTAG_RESOLUTIONUNIT, RESUNIT_INCH);
         TIFFSetField(to, TIFFTAG_XRESOLUTION, ACROSS);
         TIFFSetField(to, TIFFTAG_YRESOLUTION, DOWN);
-        unsigned char line[WIDTH / 8];
-        for (unsigned at = 0; at < lines && is_whole; at++)
-            is_whole = fread(line, 1, sizeof line, from) == sizeof line && TIFFWriteScanline(to, line, at, 0) == 1;
+        for (unsigned at = 0; at < lines && is_whole; at++) {
+            unsigned char line[WIDTH / 8] = { 0 };
+            for (unsigned dot = 0; dot < WIDTH; dot++)
+                line[dot / 8] |= covers_black(&picture, dot, at, wide, high) << (7 - dot % 8);
+            is_whole = TIFFWriteScanline(to, line, at, 0) == 1;
+        }
         is_whole = is_whole && TIFFWriteDirectory(to) == 1;
     }
-    if (from)
-        fclose(from);
     return is_whole;
 }
 

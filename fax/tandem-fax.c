@@ -40,8 +40,10 @@ int main(int argc, char **argv)
     TIFFSetErrorHandler(NULL);
     struct fax fax = { .sends = sends, .tiff = "fax.tiff", .number = argc > 3 ? argv[3] : "", .remark = "the call ended" };
     if (sends && (fax.pages_to_send = gather(".", fax.tiff)) == 0)
-        return report(false, 0, "there is no page that can be sent");
+        return report(false, 0, "the document has no page, or more than 200");
     converse(&fax);
+    if (fax.is_ok && fax.pages < fax.pages_to_send)
+        return report(false, fax.pages, "the receiver rejected a page");
     /* What came whole before the line broke is worth keeping. */
     int pages = sends ? fax.pages : write_pdf(fax.tiff, "fax.pdf");
     return report(fax.is_ok && pages > 0, pages, fax.remark);

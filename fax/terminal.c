@@ -7,7 +7,8 @@
  *   T  20 ms of T.38 have passed; the number is the highest bit rate. It is answered by any count of P, then one T.
  *   P  An IFP packet. The number is its sequence number when it comes, and how often to send it when it goes.
  *
- * The number of an S or T that goes is 1 once the other machine has confirmed the last page that was to be sent.
+ * The number of an S or T that goes is 2 once the machines have agreed on a modem (DCS), and 1 once the other one has
+ * confirmed the last page that was to be sent.
  */
 #include "fax.h"
 
@@ -18,6 +19,7 @@
 #include <spandsp.h>
 
 enum { SOUND = 'S', TICK = 'T', PACKET = 'P' };
+enum { DELIVERED = 1, AGREED = 2 };
 enum { FRAME = 160, BODY_MAX = 2048, BIT_RATE_MAX = 14400 };
 /* Frames after the end, in which the other machine hears the last of it. */
 enum { LAST_FRAMES = 50 };
@@ -73,6 +75,18 @@ static bool is_delivered(const struct terminal *terminal)
     return terminal->fax->sends && stats.pages_tx == terminal->fax->pages_to_send && stats.current_status == T30_ERR_OK;
 }
 
+static int progress(const struct terminal *terminal)
+{
+    return is_delivered(terminal) ? DELIVERED : terminal->fax->is_agreed ? AGREED : 0;
+}
+
+static void see_frame(t30_state_t *t30, void *of, int direction, const uint8_t *frame, int length)
+{
+    (void)t30, (void)direction;
+    struct fax *fax = of;
+    fax->is_agreed |= length > 2 && (frame[2] & 0xfe) == T30_DCS;
+}
+
 static void over(t30_state_t *t30, void *of, int code)
 {
     struct fax *fax = of;
@@ -94,6 +108,7 @@ static void set_up(t30_state_t *t30, struct fax *fax, int bit_rate)
                                            | T30_SUPPORT_US_LEGAL_LENGTH);
     t30_set_supported_modems(t30, T30_SUPPORT_V27TER | (bit_rate >= 9600 ? T30_SUPPORT_V29 : 0)
                                       | (bit_rate >= BIT_RATE_MAX ? T30_SUPPORT_V17 : 0));
+    t30_set_real_time_frame_handler(t30, see_frame, fax);
     t30_set_phase_e_handler(t30, over, fax);
     if (fax->sends)
         t30_set_tx_file(t30, fax->tiff, -1, -1);
@@ -141,13 +156,13 @@ static bool answer(struct terminal *terminal, struct message *message)
             return false;
         fax_rx(terminal->modem, message->samples, FRAME);
         fax_tx(terminal->modem, said, FRAME);
-        give(SOUND, is_delivered(terminal), said, sizeof said);
+        give(SOUND, progress(terminal), said, sizeof said);
         return true;
     case TICK:
         if (!terminal->t38 && !begin(terminal, message))
             return false;
         t38_terminal_send_timeout(terminal->t38, FRAME);
-        give(TICK, is_delivered(terminal), "", 0);
+        give(TICK, progress(terminal), "", 0);
         return true;
     case PACKET:
         if (terminal->t38 && message->length > 0)

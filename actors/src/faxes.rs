@@ -11,12 +11,13 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tandem_callflow::Fax;
+use tandem_callflow::{Event, Fax};
 use tandem_media::plan::{MediaPlan, NodePlan};
 use tandem_media::wire::Wire;
 use tandem_state::config::{Message, Object, Taken};
 use tandem_state::{CallId, Party, TenantId};
-use tandem_switching::recording;
+use tandem_switching::call::Input;
+use tandem_switching::{Call, recording};
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, timeout};
@@ -24,13 +25,14 @@ use tokio::time::{Instant, timeout};
 use self::frames::Frames;
 use self::pipes::Pipes;
 use crate::shared::Shared;
+use crate::slot::Slot;
 
 /// The program, beside this one or where programs are.
 const PROGRAM: &str = "tandem-fax";
 /// By which documents become pages.
 const DRAWS: &str = "pdftoppm";
-/// Pages as fax machines see them, dots across and down; one more than they send, so that a longer document is refused.
-const PAGES: [&str; 6] = ["-scale-to-x", "1728", "-scale-to-y", "2291", "-l", "201"];
+/// Pages as a viewer shows them, in as many dots as a fax of A4 has; one more than is sent, so that a longer document is refused.
+const PAGES: [&str; 5] = ["-cropbox", "-scale-to", "2350", "-l", "201"];
 /// Between two looks at the wire.
 const LOOK: Duration = Duration::from_millis(10);
 /// Nobody faxes longer.
@@ -92,12 +94,12 @@ impl Faxes {
     }
 }
 
-/// The wire is there at once; true, later, if all pages are.
-pub(crate) fn begin(shared: &Arc<Shared>, line: Line, fax: Fax) -> impl Future<Output = bool> + use<> {
+/// The wire is there at once. The call in `slot` is told how the fax goes.
+pub(crate) fn begin(shared: &Arc<Shared>, slot: Arc<Slot<Call>>, line: Line, fax: Fax) {
     let (shared, wire) = (Arc::clone(shared), shared.faxes.admit(line.tenant, line.call));
-    async move {
+    tokio::spawn(async move {
         let (call, tenant) = (line.call, line.tenant);
-        let outcome = async { run(shared, line, fax, wire?).await }.await;
+        let outcome = async { run(shared, &slot, line, fax, wire?).await }.await;
         match &outcome {
             Ok(()) => metrics::counter!("tandem_faxes_total", "result" => "ok").increment(1),
             Err(error) => {
@@ -105,12 +107,18 @@ pub(crate) fn begin(shared: &Arc<Shared>, line: Line, fax: Fax) -> impl Future<O
                 tracing::warn!(%call, %tenant, %error, "a fax did not go through");
             }
         }
-        outcome.is_ok()
-    }
+        slot.answer(Input::Told(Event::Faxed(outcome.is_ok())));
+    });
 }
 
 /// Ends as soon as the outcome is known: a fax that was delivered must not be sent again because its receiver hung up first.
-async fn run(shared: Arc<Shared>, line: Line, fax: Fax, wire: Arc<Frames>) -> io::Result<()> {
+async fn run(
+    shared: Arc<Shared>,
+    slot: &Arc<Slot<Call>>,
+    line: Line,
+    fax: Fax,
+    wire: Arc<Frames>,
+) -> io::Result<()> {
     let watched = Arc::clone(&wire);
     let program = tokio::spawn(async move {
         // Not by the call's id: a former owner on this machine may have left a folder.
@@ -119,10 +127,16 @@ async fn run(shared: Arc<Shared>, line: Line, fax: Fax, wire: Arc<Frames>) -> io
         let _ = tokio::fs::remove_dir_all(&folder).await;
         outcome
     });
+    let agreed = async {
+        watched.agreed.notified().await;
+        slot.answer(Input::FaxAgreed);
+        std::future::pending().await
+    };
     tokio::select! {
         biased;
         () = watched.delivered.notified() => Ok(()),
         outcome = program => outcome?,
+        never = agreed => never,
     }
 }
 
@@ -152,10 +166,11 @@ async fn carry_out(
     let mut program = program.spawn().map_err(missing)?;
     let said = speak(shared, line.call, wire, &mut program).await?;
     let pages = said.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
+    let is_whole = said.starts_with("ok ");
     if !sends && pages > 0 {
-        take(shared, line, &fax.of, pages, folder).await?;
+        take(shared, line, &fax.of, (pages, is_whole), folder).await?;
     }
-    if said.starts_with("ok ") { Ok(()) } else { Err(io::Error::other(said)) }
+    if is_whole { Ok(()) } else { Err(io::Error::other(said)) }
 }
 
 fn beside_this_one() -> PathBuf {
@@ -203,7 +218,13 @@ async fn speak(shared: &Arc<Shared>, call: CallId, wire: &Frames, program: &mut 
 }
 
 /// What came becomes a message, also where the line broke behind the first pages.
-async fn take(shared: &Arc<Shared>, line: &Line, of: &str, pages: u32, folder: &Path) -> io::Result<()> {
+async fn take(
+    shared: &Arc<Shared>,
+    line: &Line,
+    of: &str,
+    (pages, is_whole): (u32, bool),
+    folder: &Path,
+) -> io::Result<()> {
     let pdf = tokio::fs::read(folder.join("fax.pdf")).await?;
     let state = shared.cluster.view();
     if !state.has_storage(line.tenant, 0) {
@@ -219,6 +240,7 @@ async fn take(shared: &Arc<Shared>, line: &Line, of: &str, pages: u32, folder: &
         call: line.call,
         sound: shared.cluster.keep_file(pdf).await.map_err(io::Error::other)?,
         pages,
+        gaps: u32::from(!is_whole),
         ..Message::default()
     };
     let kept = recording::keep(&state, line.tenant, Taken::Message(message));

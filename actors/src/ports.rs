@@ -140,10 +140,7 @@ impl CallPorts {
             Chore::Fax(fax) => {
                 let (from, to) = slot.with(|call| call.parties());
                 let line = faxes::Line { tenant: self.tenant, call: self.call, from, to };
-                let (done, slot) = (faxes::begin(&self.shared, line, fax), Arc::clone(slot));
-                tokio::spawn(async move {
-                    slot.answer(call::Input::Told(Event::Faxed(done.await)));
-                });
+                faxes::begin(&self.shared, Arc::clone(slot), line, fax);
             }
             Chore::Tape { by } => {
                 let command = Command::Tape { call: self.call, by: Some(by), on: None };

@@ -294,6 +294,7 @@ impl Call {
             Input::Joined(joiner) => self.joined(now, *joiner),
             Input::Pressed { end, digit } => self.pressed(now, end, digit),
             Input::ServerAnswered { number, answer } => self.server_answered(now, number, answer),
+            Input::FaxAgreed => self.fax_agreed(),
             Input::Played(clip) => self.played(now, clip),
             Input::MediaSilent { since_ms } => self.silent(now, since_ms),
             Input::EndSilent { end, since_ms } => self.ask_if_there(now, end, since_ms),

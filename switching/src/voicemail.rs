@@ -56,6 +56,7 @@ pub fn words(state: &State, tenant: TenantId, message: &Message) -> Option<Words
     if message.pages > 0 {
         let (pages, when) = (message.pages, at.strftime("%A, %-d %B %Y, %H:%M"));
         let all = if pages == 1 { "1 page".to_owned() } else { format!("{pages} pages") };
+        let all = if message.gaps > 0 { format!("{all}, then it broke off") } else { all };
         return Some(Words {
             id: format!("<{}@{}>", message.id, tenant.domain),
             sender: "Fax".to_owned(),

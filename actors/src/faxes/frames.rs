@@ -18,6 +18,8 @@ pub(super) struct Frames {
     pub(super) datagrams_said: ArrayQueue<Datagram>,
     /// The other machine has confirmed the last page.
     pub(super) delivered: Notify,
+    /// The machines have agreed on a modem, by sound.
+    pub(super) agreed: Notify,
 }
 
 /// 20 ms on the line.
@@ -43,6 +45,7 @@ impl Default for Frames {
             datagrams_heard: ArrayQueue::new(WAITING_MAX),
             datagrams_said: ArrayQueue::new(WAITING_MAX),
             delivered: Notify::new(),
+            agreed: Notify::new(),
         }
     }
 }

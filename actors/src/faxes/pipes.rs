@@ -14,6 +14,7 @@ const SOUND: u8 = b'S';
 const TICK: u8 = b'T';
 const PACKET: u8 = b'P';
 const DELIVERED: u16 = 1;
+const AGREED: u16 = 2;
 /// One datagram is sent so often at most.
 const COPIES_MAX: u16 = 3;
 
@@ -81,8 +82,10 @@ impl Pipes {
         let (kind, number) = (self.output.read_u8().await?, self.output.read_u16().await?);
         let mut body = vec![0; self.output.read_u16().await?.into()];
         self.output.read_exact(&mut body).await?;
-        if kind != PACKET && number == DELIVERED {
-            wire.delivered.notify_one();
+        match (kind, number) {
+            (SOUND | TICK, DELIVERED) => wire.delivered.notify_one(),
+            (SOUND, AGREED) => wire.agreed.notify_one(),
+            _ => {}
         }
         Ok((kind, number, body))
     }

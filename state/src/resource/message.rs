@@ -43,6 +43,7 @@ pub struct Message {
     #[schema(value_type = u64)]
     pub call: CallId,
     /// So many times its node died, or gave the call away, while the caller spoke: up to a second is missing each time.
+    /// Of a fax: 1 if it broke off.
     #[n(10)]
     pub gaps: u32,
     /// It is a fax of so many pages, and `sound` is their PDF; 0: it is spoken.

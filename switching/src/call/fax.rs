@@ -75,6 +75,14 @@ impl Call {
         leg.refresh = Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 };
     }
 
+    /// A change to T.38 would break the fax from now on.
+    pub(super) fn fax_agreed(&mut self) {
+        if self.accepts_t38() && self.caller.t38().is_none() {
+            self.running.iter_mut().for_each(|running| running.faxing = Some(Faxing::Refuses));
+            self.caller.withdraw_switchover();
+        }
+    }
+
     pub(super) fn accepts_t38(&self) -> bool {
         let faxing = self.running.as_ref().and_then(|running| running.faxing);
         matches!(faxing, Some(Faxing::Accepts | Faxing::Offers))

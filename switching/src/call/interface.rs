@@ -76,6 +76,8 @@ pub enum Input {
     },
     /// All of this clip was played.
     Played(u32),
+    /// The fax machines have agreed on a modem, by sound (DCS of ITU-T T.30).
+    FaxAgreed,
     /// No media on any leg for the configured time.
     MediaSilent {
         /// For how long.

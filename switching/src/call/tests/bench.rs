@@ -116,6 +116,7 @@ impl Bench {
             ["mailbox", ids @ ..] => {
                 self.input(Input::Mailbox(ids.iter().map(|id| (*id).to_owned()).collect()));
             }
+            ["fax", "agreed"] => self.input(Input::FaxAgreed),
             ["fax", "fails"] => self.input(Input::Told(tandem_callflow::Event::Faxed(false))),
             ["played"] => self.input(Input::Played(self.clip)),
             ["media", "silent"] => self.input(Input::MediaSilent { since_ms: 0 }),
