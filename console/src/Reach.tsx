@@ -1,7 +1,7 @@
 // How calls reach the reader: whether anybody rings him, and where his calls go instead.
 
 import { Alert, Button, Group, Stack, Switch, Text, TextInput, Title } from "@mantine/core";
-import { type FormEvent, useEffect, useState } from "react";
+import { type FormEvent, useState } from "react";
 import { useApi, useLive } from "./api";
 import type { Refused } from "./session";
 
@@ -93,19 +93,32 @@ function WakeUp({ tenant, extension }: { tenant: string; extension: string }) {
 export function Reach({ extension }: { extension: string }) {
   const api = useApi();
   const path = `/v1/tenants/${encodeURIComponent(api.session.tenant ?? "")}/reach/${encodeURIComponent(extension)}`;
-  const { value, again } = useLive<Calls>(path);
-  const [now, setNow] = useState<Calls>();
+  const { value: live, again } = useLive<Calls>(path);
+  const [saved, setSaved] = useState<{ over?: Calls; is: Calls }>();
+  const value = saved && saved.over === live ? saved.is : live;
+  const [edits, setEdits] = useState<Partial<Calls>>({});
   const [dials, setDials] = useState<string>();
   const [said, setSaid] = useState<{ isGood: boolean; text: string }>();
-  // What he types is not overwritten by what comes in meanwhile.
-  useEffect(() => setNow((before) => before ?? value), [value]);
-  if (!now) return null;
+  if (!value) return null;
+  // Only what he changes here is saved: the rest may have been set at his phone meanwhile.
+  const now = { ...value, ...edits };
+  const changed = (next: Calls): Partial<Calls> =>
+    Object.fromEntries(
+      Object.entries(next).filter(([field, wanted]) => JSON.stringify(wanted) !== JSON.stringify(value[field as keyof Calls])),
+    );
+  const setNow = (next: Calls) => setEdits(changed(next));
   const plan = now.calendar ?? { url: "" };
   const setPlan = (calendar: Calendar) => setNow({ ...now, calendar });
   const save = (next: Calls) => {
     setNow(next);
-    api.ask(path, "PUT", next).then(
-      () => {
+    const put = (present: Calls) => api.ask<Calls>(path, "PUT", { ...present, ...changed(next) });
+    const asked = api.ask<Calls>(`${path}?consistent=true`).then(put);
+    asked.then(
+      (is) => {
+        setSaved({ over: live, is });
+        // What he has typed since stays.
+        setEdits((typed) => Object.fromEntries(Object.entries(typed).filter(([field, it]) => it !== next[field as keyof Calls])));
+        if (dials !== undefined && written(read(dials)) === written(is.speed_dials)) setDials(undefined);
         setSaid({ isGood: true, text: "Saved." });
         again();
       },

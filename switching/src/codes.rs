@@ -61,7 +61,9 @@ pub(crate) fn read(dialled: &str) -> Option<Code<'_>> {
                 .or_else(sits)
                 .or_else(supervised)
                 .or_else(|| place().map(|_| Code::Park(dialled)))
-                .or_else(|| forward(dialled).or_else(|| wake_up(dialled)).map(Code::Set))
+                .or_else(|| {
+                    forward(dialled).or_else(|| wake_up(dialled)).or_else(|| listed(dialled)).map(Code::Set)
+                })
         }
     }
 }
@@ -71,6 +73,16 @@ fn wake_up(dialled: &str) -> Option<Setting> {
     let time = dialled.strip_prefix("*6").filter(|time| time.bytes().all(|b| b.is_ascii_digit()))?;
     let (hours, minutes) = time.split_at_checked(2).filter(|(_, minutes)| minutes.len() == 2)?;
     (hours < "24" && minutes < "60").then(|| Setting::WakeUp(format!("{hours}:{minutes}")))
+}
+
+/// `*48102`: 102 is refused, or is no longer. `*71*102`: speed dial 1 is 102; `*71*`: there is none.
+fn listed(dialled: &str) -> Option<Setting> {
+    let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit() || b == b'+');
+    if let Some(number) = dialled.strip_prefix("*48") {
+        return is_number(number).then(|| Setting::Refuse(number.to_owned()));
+    }
+    let (key, to) = dialled.strip_prefix("*7")?.split_once('*')?;
+    (is_number(key) && is_number(to)).then(|| Setting::SpeedDial { key: key.to_owned(), to: to.to_owned() })
 }
 
 /// Where calls go from now on.

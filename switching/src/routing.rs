@@ -109,6 +109,20 @@ impl Route {
     }
 }
 
+/// As [`route`], for a caller who may withhold his number: he is refused as that number, and as anonymous.
+pub(crate) fn route_caller(
+    state: &State,
+    here: &Here,
+    tenant: TenantId,
+    (from, is_private): (&str, bool),
+    dialled: &str,
+) -> Result<Route, NoRoute> {
+    match is_private.then(|| route(state, here, tenant, "", dialled)) {
+        Some(Err(refused)) if refused.cause == Cause::Declined => Err(refused),
+        Some(_) | None => route(state, here, tenant, from, dialled),
+    }
+}
+
 /// Why an extension does not take this caller's call now.
 fn unwilling(state: &State, tenant: TenantId, extension: &Extension, from: &str) -> Option<Cause> {
     let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
@@ -327,6 +341,8 @@ mod tests {
             |state: &State, from| route(state, &here(), TenantId(1), from, "101").err().map(|no| no.cause);
         assert_eq!(["+441", "", "anonymous"].map(|from| why(&state, from)), [Some(Cause::Declined); 3]);
         assert_ne!(why(&state, "+442"), Some(Cause::Declined));
+        let withheld = route_caller(&state, &here(), TenantId(1), ("+442", true), "101");
+        assert_eq!(withheld.unwrap_err().cause, Cause::Declined);
         state.engaged.insert((TenantId(1), "101".into()), 1);
         assert_eq!(why(&state, "+442"), Some(Cause::Busy));
     }

@@ -1,10 +1,11 @@
 //! What somebody changes at his phone, by a code, for his own extension.
 
 use tandem_callflow::{Forwarded, Setting};
-use tandem_state::config::{ANONYMOUS, Appointment, ConfigChange, Extension, Number, VOICEMAIL};
+use tandem_state::config::{ANONYMOUS, Appointment, ConfigChange, Extension, Forward, Number, VOICEMAIL};
 use tandem_state::{Absence, Command, State, TenantId};
 
 use crate::appointment;
+use crate::codes::{self, Code};
 use crate::known::Known;
 use crate::routing;
 
@@ -27,13 +28,13 @@ pub fn set(
                 put(state, tenant, Extension { do_not_disturb, ..known.clone() })?,
             ))
         }
-        Setting::Anonymous => {
+        Setting::Anonymous => refuse(state, tenant, number, ANONYMOUS),
+        Setting::Refuse(caller) => refuse(state, tenant, number, caller),
+        Setting::SpeedDial { key, to } => {
             let mut now = state.extension(tenant, number)?.clone();
-            let before = now.refuses.len();
-            now.refuses.retain(|refused| refused != ANONYMOUS);
-            let is_on = now.refuses.len() == before;
-            now.refuses.extend(is_on.then(|| ANONYMOUS.to_owned()));
-            Some((switched(is_on), put(state, tenant, now)?))
+            now.speed_dials.insert(key.clone(), to.clone());
+            now.speed_dials.retain(|_, to| !to.is_empty());
+            Some((switched(!to.is_empty()), put(state, tenant, now)?))
         }
         Setting::CallWaiting => {
             let known = state.extension(tenant, number)?;
@@ -54,22 +55,65 @@ pub fn set(
                 !known.asks_pin || routing::outside(state, tenant, to).is_none()
             })?;
             let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
-            let place = match when {
-                Forwarded::Always => &mut forward.always,
-                Forwarded::Busy => &mut forward.busy,
-                Forwarded::NoAnswer => &mut forward.no_answer,
-                Forwarded::Unreachable => &mut forward.unreachable,
-            };
-            place.clone_from(to);
+            destination(&mut forward, *when).clone_from(to);
             let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
             Some((switched(!to.is_empty()), put(state, tenant, Extension { forward, ..known.clone() })?))
         }
     }
 }
 
+/// Whether the lamp of a key with this code is lit at an extension's phones. `None`: the code has no lamp.
+pub(crate) fn is_lit(state: &State, tenant: TenantId, number: &str, code: &str) -> Option<bool> {
+    let own = state.extension(tenant, number)?;
+    let setting = match codes::read(code)? {
+        Code::Set(setting) => setting,
+        Code::Sit(guest) => Setting::Sit(guest.to_owned()),
+        _ => return None,
+    };
+    let is = |now: &str, named: &str| !now.is_empty() && (named.is_empty() || now == named);
+    let absence = || state.agents.get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
+    Some(match setting {
+        Setting::Pause => matches!(absence(), Some(Absence::Paused(_))),
+        Setting::LogIn => absence() == Some(&Absence::Away),
+        Setting::DoNotDisturb => own.do_not_disturb,
+        Setting::Forward { when, to } => {
+            own.forward.clone().is_some_and(|mut all| is(destination(&mut all, when), &to))
+        }
+        Setting::Anonymous => own.refuses(ANONYMOUS),
+        Setting::Refuse(caller) => own.refuses(&caller),
+        Setting::CallWaiting => own.one_call,
+        Setting::WakeUp(_) => state.find::<Appointment>(tenant, &wake_up_id(number)).is_some(),
+        Setting::Sit(guest) => is(&own.guest, &guest),
+        Setting::SpeedDial { key, to } => own.speed_dials.get(&key).is_some_and(|now| is(now, &to)),
+    })
+}
+
+fn destination(forward: &mut Forward, when: Forwarded) -> &mut String {
+    match when {
+        Forwarded::Always => &mut forward.always,
+        Forwarded::Busy => &mut forward.busy,
+        Forwarded::NoAnswer => &mut forward.no_answer,
+        Forwarded::Unreachable => &mut forward.unreachable,
+    }
+}
+
+/// This caller is refused from now on, unless he was.
+fn refuse(state: &State, tenant: TenantId, number: &str, caller: &str) -> Option<(&'static str, Command)> {
+    let mut now = state.extension(tenant, number)?.clone();
+    let before = now.refuses.len();
+    now.refuses.retain(|refused| refused != caller);
+    let is_on = now.refuses.len() == before;
+    now.refuses.extend(is_on.then(|| caller.to_owned()));
+    Some((switched(is_on), put(state, tenant, now)?))
+}
+
+fn wake_up_id(number: &str) -> String {
+    format!("wake-up-{number}")
+}
+
 /// One at a time.
 fn wake_up(known: &Known<'_>, tenant: TenantId, number: &str, time: &str) -> Option<(&'static str, Command)> {
-    let (id, config) = (format!("wake-up-{number}"), known.view.tenant(tenant)?);
+    let (id, config) = (wake_up_id(number), known.view.tenant(tenant)?);
     let (told, change) = if time.is_empty() {
         known.view.find::<Appointment>(tenant, &id)?;
         (switched(false), ConfigChange::remove::<Appointment>(config.name.clone(), id))

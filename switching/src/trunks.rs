@@ -95,7 +95,9 @@ pub(crate) fn lead_on(
     }
     match routing::outside(known.view, tenant, dialled) {
         Some(number) => to_outside(known, tenant, caller, number),
-        None => routing::route(known.view, known.here, tenant, &from.number, dialled),
+        None => {
+            routing::route_caller(known.view, known.here, tenant, (&from.number, caller.is_private), dialled)
+        }
     }
 }
 

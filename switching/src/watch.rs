@@ -21,6 +21,7 @@ use crate::dialog::DialogId;
 use crate::known::Known;
 use crate::lamp;
 use crate::routing;
+use crate::settings;
 use crate::transport::in_sip;
 
 /// An extension of a tenant.
@@ -45,11 +46,11 @@ impl Busy {
         let messages =
             lamp::changed(&before.config.messages, &now.config.messages).into_iter().map(|who| (who, true));
         let told = busy.chain(messages).flat_map(|(who, messages)| {
-            let watches =
-                watches_of(now, &who).filter(|watch| (watch.package == Package::Messages) == messages);
+            let watches = watches_of(now, &who)
+                .filter(|watch| watch.code.is_empty() && (watch.package == Package::Messages) == messages);
             watches.map(|watch| (who.0, watch.id.clone())).collect::<Vec<_>>()
         });
-        told.chain(bereft(&before, now)).collect()
+        told.chain(switched(&before, now)).chain(bereft(&before, now)).collect()
     }
 
     /// Those who do something else now.
@@ -111,6 +112,27 @@ impl Busy {
     fn legs<'a>(&'a self, state: &'a State, who: &Who) -> impl Iterator<Item = &'a LegRecord> {
         self.legs.get(who).into_iter().flatten().filter_map(|leg| state.legs.get(leg))
     }
+}
+
+/// The subscriptions to settings that are otherwise now.
+fn switched(before: &State, now: &State) -> Vec<(TenantId, String)> {
+    fn row<'a, V>(item: DiffItem<'a, 'a, Who, V>) -> (&'a Who, &'a V) {
+        match item {
+            DiffItem::Add(key, value)
+            | DiffItem::Remove(key, value)
+            | DiffItem::Update { new: (key, value), .. } => (key, value),
+        }
+    }
+    let extensions = before.config.extensions.diff(&now.config.extensions).map(|item| row(item).0.clone());
+    let agents = before.agents.diff(&now.agents).map(|item| row(item).0.clone());
+    let woken = before.config.appointments.diff(&now.config.appointments).map(row);
+    let woken = woken.map(|((tenant, _), one)| (*tenant, one.calls.clone()));
+    let told = extensions.chain(agents).chain(woken).flat_map(|who| {
+        let is_lit = |state, watch: &Watch| settings::is_lit(state, who.0, &who.1, &watch.code);
+        let watches = watches_of(now, &who).filter(|watch| is_lit(before, watch) != is_lit(now, watch));
+        watches.map(|watch| (who.0, watch.id.clone())).collect::<Vec<_>>()
+    });
+    told.collect()
 }
 
 /// The subscriptions of phones whose node is down since: it may have left unsaid what others do.
@@ -191,12 +213,10 @@ pub fn notice(known: &Known<'_>, busy: &Busy, word: Word<'_>, product: &str) -> 
         view.extension(tenant, &watch.of).is_some_and(|extension| extension.is_quiet(view.time, ""));
     let (event, kind, body) = match watch.package {
         Package::Dialog => {
-            let legs = busy.legs(view, &who);
-            (
-                "dialog",
-                "application/dialog-info+xml",
-                bodies::dialogs(view, domain, (&watch.of, is_quiet), cseq, legs),
-            )
+            let is_lit = settings::is_lit(view, tenant, &watch.of, &watch.code);
+            let shown = is_lit.map_or((watch.of.as_str(), is_quiet), |is_lit| (&watch.code, is_lit));
+            let legs = busy.legs(view, &who).filter(|_| is_lit.is_none());
+            ("dialog", "application/dialog-info+xml", bodies::dialogs(view, domain, shown, cseq, legs))
         }
         Package::Presence => {
             let is_there = view.bindings_of(tenant, &watch.of).next().is_some();

@@ -80,3 +80,21 @@ fn a_text_waits_for_a_phone_that_is_away() {
     ben.register();
     assert!(!ben.hears("MESSAGE", Duration::from_secs(1)), "he has it");
 }
+
+#[test]
+fn the_lamp_of_a_code_shows_its_setting() {
+    let demo = Demo::start(156);
+    for (on, off) in
+        [("*41", "*41"), ("*42101", "*42"), ("*48101", "*48101"), ("*60730", "*6"), ("*71*101", "*71*")]
+    {
+        let mut phone = Phone::registered(&demo, &demo.account(), 1);
+        phone.watch(off, "dialog");
+        phone.is_shown(FREE);
+        for (code, shown) in [(on, TALKS), (off, FREE)] {
+            let mut call = phone.call(code);
+            phone.expect(&mut call, 200);
+            assert!(phone.is_shown(shown).body.contains(&format!("sip:{off}@")));
+            phone.bye(&mut call);
+        }
+    }
+}

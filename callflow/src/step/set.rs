@@ -46,6 +46,19 @@ pub enum Setting {
     #[n(8)]
     #[serde(skip)]
     Sit(#[n(1)] String),
+    /// This number does not reach him, or does again.
+    #[n(9)]
+    Refuse(#[n(1)] String),
+    /// One of his speed dials.
+    #[n(10)]
+    SpeedDial {
+        /// Its one or two digits.
+        #[n(1)]
+        key: String,
+        /// The number; empty: none any more.
+        #[n(2)]
+        to: String,
+    },
 }
 
 /// Which calls go elsewhere.

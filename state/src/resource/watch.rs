@@ -44,6 +44,10 @@ pub struct Watch {
     #[n(10)]
     #[schema(value_type = u64)]
     pub until: ClusterTime,
+    /// The lamp shows the setting of this code, such as `*42`, and not calls.
+    #[n(11, since = 2)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub code: String,
 }
 
 /// An event package.
@@ -76,7 +80,7 @@ impl Resource for Watch {
 
     fn check(&self) -> Result<(), Unfit> {
         check_name("id", &self.id)?;
-        let texts = [&self.contact, &self.call_id, &self.remote, &self.local];
+        let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code];
         let fits = |text: &&String| text.len() <= URI_MAX && !text.contains(['\r', '\n']);
         if texts.iter().all(fits) {
             Ok(())

@@ -26,7 +26,7 @@ use crate::joined;
 use crate::known::Known;
 use crate::pbx;
 use crate::refusal;
-use crate::routing::{self, Route, route};
+use crate::routing::{self, Route};
 use crate::trunks::{self, Brought, Line};
 
 /// A call that may begin once it has a media session.
@@ -216,8 +216,14 @@ impl Reception {
         let refused = refused.or_else(|| self.has_no_room(known, user.tenant, None));
         let routed = match refused.or_else(|| has_no_sound(&request.message)) {
             Some(cause) => Err((Party { number: called, name: String::new() }, cause)),
-            None => route(known.view, known.here, user.tenant, &user.party.number, &called)
-                .map_err(|refused| (refused.to, refused.cause)),
+            None => routing::route_caller(
+                known.view,
+                known.here,
+                user.tenant,
+                (&user.party.number, crate::identity::wants_no_name(&request.message)),
+                &called,
+            )
+            .map_err(|refused| (refused.to, refused.cause)),
         };
         match routed {
             Ok(route) => {

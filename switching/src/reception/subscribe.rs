@@ -14,7 +14,7 @@ use crate::answer::Answer;
 use crate::endpoint::Request;
 use crate::errand::{Errand, Input, Output};
 use crate::known::Known;
-use crate::routing;
+use crate::{routing, settings};
 
 /// So long one lasts, in seconds, if the phone does not say.
 const EXPIRES: u32 = 3_600;
@@ -71,8 +71,15 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
     let uri = Uri::parse(request.request_uri()).ok();
     let meant = uri.filter(|uri| routing::is_for(known.view, user.tenant, uri.host));
     let meant = meant.and_then(|uri| Some(uri.number()?.into_owned()));
-    // Messages are nobody else's business.
-    let of = if package == Package::Messages { Some(user.party.number.clone()) } else { meant };
+    let has_lamp =
+        |code: &String| settings::is_lit(known.view, user.tenant, &user.party.number, code).is_some();
+    let code = meant.clone().filter(|code| package == Package::Dialog && has_lamp(code)).unwrap_or_default();
+    // Messages and settings are nobody else's business.
+    let of = if package == Package::Messages || !code.is_empty() {
+        Some(user.party.number.clone())
+    } else {
+        meant
+    };
     let of =
         of.filter(|of| known.view.extension(user.tenant, of).is_some()).ok_or_else(|| Answer::of(404))?;
     let watch = Watch {
@@ -87,6 +94,7 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
         local: format!("<{}>", request.to().uri),
         since: now,
         until,
+        code,
     };
     Ok(Planned { watch, expires_s })
 }
