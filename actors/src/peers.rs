@@ -6,6 +6,7 @@ use bytes::Bytes;
 use tandem_cluster::{PeerFuture, PeerHandler};
 use tandem_sip::message::Message;
 use tandem_state::{CallId, Cause, Flow, NodeId};
+use tandem_switching::authority::is_stale_invite;
 use tandem_switching::call;
 use tandem_switching::endpoint::Input;
 use tandem_switching::registration::BindingId;
@@ -36,7 +37,12 @@ impl PeerHandler for Peers {
 
     fn tell(&self, from: NodeId, payload: Bytes) {
         match decode::<Tell>(&payload) {
-            Some(Tell::Send { flow, bytes }) => self.send(from, flow, bytes),
+            Some(Tell::Send { bytes, under: Some(under), .. })
+                if is_stale_invite(&self.0.cluster.view(), from, under, &bytes) =>
+            {
+                metrics::counter!("tandem_sip_fenced_total").increment(1);
+            }
+            Some(Tell::Send { flow, bytes, .. }) => self.send(from, flow, bytes),
             Some(Tell::Received { flow, bytes }) => incoming(&self.0, flow, Bytes::from(bytes)),
             Some(Tell::FlowLost { flow }) => self.0.endpoints.tell(Input::FlowLost { flow }),
             Some(Tell::Recorded(piece)) => self.0.recordings.write(&self.0, &piece),

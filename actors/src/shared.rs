@@ -266,7 +266,7 @@ impl Shared {
             metrics::counter!("tandem_sip_fenced_total").increment(1);
             return Ok(());
         }
-        let tell = Tell::Send { flow: flow.clone(), bytes: bytes.to_vec() };
+        let tell = Tell::Send { flow: flow.clone(), bytes: bytes.to_vec(), under: self.lease.epoch() };
         self.cluster.tell_peer(holder, encode(&tell)).map_err(|error| {
             tracing::debug!(%error, node = %holder, "a message for a flow was not passed on");
             SendFailed

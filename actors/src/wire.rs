@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tandem_record::{Record, Rules};
 use tandem_state::config::Taken;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_state::{BindingKey, CallEpoch, CallId, Cause, Flow, PhoneStatus, TenantId};
+use tandem_state::{BindingKey, CallEpoch, CallId, Cause, Flow, NodeEpoch, PhoneStatus, TenantId};
 
 use crate::trace::{Found, Wanted};
 
@@ -20,6 +20,9 @@ pub(crate) enum Tell {
         /// The whole message.
         #[n(2)]
         bytes: Vec<u8>,
+        /// The sender's lease, if it has one.
+        #[n(3)]
+        under: Option<NodeEpoch>,
     },
     /// To the owner of a call: this came from one of its phones.
     #[n(2)]

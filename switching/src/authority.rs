@@ -41,6 +41,13 @@ pub fn is_outdated(view: &State, asked: &Asked) -> bool {
     view.call_of(asked.leg).is_some_and(|call| asked.epoch < call.epoch)
 }
 
+/// An INVITE that another node handed over `under` a lease that has ended since: it waited in a link that was cut. The log may
+/// know its leg no more, or never have, so that [`is_outdated`] would let it ring a phone for nobody.
+pub fn is_stale_invite(view: &State, from: NodeId, under: NodeEpoch, message: &[u8]) -> bool {
+    let has_ended = view.nodes.get(&from).is_some_and(|node| node.epoch > under);
+    has_ended && message.starts_with(b"INVITE ") && !may_be_said_without(message)
+}
+
 /// A request of a call's machine here, or of a former ownership, while that call is being handed over. What its next owner says
 /// by a flow of this node, which may lag behind the log, is not held back.
 pub fn is_held_back(call: &Call, asked: &Asked) -> bool {
@@ -233,5 +240,17 @@ mod tests {
     fn a_request_for_a_call_that_went_down_with_its_node_is_answered_where_it_came() {
         let view = members(|id| id == 1);
         assert_eq!(owners(&view, 2), [None, Some(NodeId(2))]);
+    }
+
+    #[test]
+    fn an_invite_that_waited_in_a_cut_link_rings_nobody_once_its_lease_has_ended() {
+        let mut view = members(|_| true);
+        view.nodes.get_mut(&NodeId(1)).unwrap().epoch = NodeEpoch(2);
+        let is_stale = |method, dialog: DialogId, under| {
+            is_stale_invite(&view, NodeId(1), NodeEpoch(under), &request(method, &dialog.branch(1, ""), 1))
+        };
+        let dialog = DialogId((1 << 64) | 7);
+        assert_eq!([1, 2, 3].map(|under| is_stale("INVITE", dialog, under)), [true, false, false]);
+        assert!(!is_stale("BYE", dialog, 1) && !is_stale("INVITE", dialog.alone(), 1));
     }
 }
