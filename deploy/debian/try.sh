@@ -11,9 +11,11 @@ trap 'rm -rf --one-file-system "$work"' EXIT
 root=$work/root
 say() { echo "package: $*"; }
 
+# The machine has no network: it gets beforehand what the package depends on.
+depends=$(dpkg-deb --field "$package" Depends | sed 's/ *([^)]*)//g; s/ *|[^,]*//g; s/ //g')
 # What debootstrap mounts goes with the namespace.
 began=$SECONDS
-timeout -k 10 900 unshare --mount debootstrap --variant=minbase --include=systemd-sysv,udev,iproute2,linux-image-cloud-amd64 \
+timeout -k 10 900 unshare --mount debootstrap --variant=minbase --include="systemd-sysv,udev,iproute2,linux-image-cloud-amd64,$depends" \
     bookworm "$root" "$mirror" >"$work/debootstrap" 2>&1 || { tail -20 "$work/debootstrap"; exit 1; }
 install -m 644 "$package" "$root/root/tandem.deb"
 install -m 755 inside.sh "$root/root/inside.sh"
