@@ -219,19 +219,22 @@ impl Worker {
 
     /// Reads one datagram and passes it on. False when there was none.
     fn relay_one(&mut self, at: Socket) -> bool {
-        // It may be stopped between two datagrams, too.
-        if self.notice_stall(self.awake_us) {
-            return false;
-        }
         self.current = Some(at.slot);
-        let Some(live) = self.slots.get_mut(at.slot).and_then(Option::as_mut) else { return false };
-        let Some(socket) = live.socket(at) else { return false };
+        let Some(socket) = self.slots.get(at.slot).and_then(|live| live.as_ref()?.socket(at)) else {
+            return false;
+        };
         let (len, from) = match self.hands.io.receive(socket, &mut self.buffer) {
             Ok(Some(received)) => received,
             Ok(None) | Err(_) => return false,
         };
         self.hands.tally.received += 1;
         self.hands.tally.received_octets += len as u64;
+        // A process is stopped as it returns from the kernel, so the look at the clock comes after the read.
+        if self.notice_stall(self.awake_us) {
+            self.hands.tally.dropped += 1;
+            return false;
+        }
+        let Some(live) = self.slots.get_mut(at.slot).and_then(Option::as_mut) else { return false };
         let Some(packet) = self.buffer.get_mut(..len).filter(|_| len <= DATAGRAM_MAX) else {
             self.hands.tally.dropped += 1;
             return true;
