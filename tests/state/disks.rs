@@ -201,3 +201,21 @@ fn a_lost_index_is_made_again_at_the_next_start() {
     let audit = |node| demo.items(node, "/v1/audit?limit=500");
     eventually(LONG, "both tell the same", || (!audit(1).is_empty() && audit(1) == audit(2)).then_some(()));
 }
+
+#[test]
+fn a_leader_stays_when_all_disks_slow_down_and_its_own_is_the_first() {
+    let demo = Demo::start(158);
+    lead(&demo, 2);
+    // The leader has its three slow flushes while the others are in their second.
+    for (node, ms) in [(1, 600), (3, 600), (2, 260)] {
+        assert_eq!(demo.fault(node, &format!("disk slow {ms}")), "done");
+    }
+    let is_slow = |node: &serde_json::Value| node["storage"] == "slow";
+    eventually(LONG, "all are called slow", || {
+        demo.status(2)?["nodes"].as_array()?.iter().all(is_slow).then_some(())
+    });
+    assert_eq!(
+        (demo.leader(2), demo.metric(2, r#"tandem_leader_handovers_total{why="disk"}"#)),
+        (Some(2), None)
+    );
+}

@@ -74,7 +74,8 @@ impl Node {
         let clocks_off = self.clocks_off(&measured);
         let well = measured.iter().filter(|(id, _)| voters.contains(id)).filter_map(|(id, measured)| {
             let pong = &measured.pong;
-            let fit = pong.storage == StorageState::Ok && pong.raft == RaftRole::Follower;
+            // Disks that share a store slow down together. A vote takes longer there than Raft waits for it, so nobody would lead.
+            let fit = pong.storage == StorageState::Ok && !pong.is_slowing && pong.raft == RaftRole::Follower;
             fit.then_some((!clocks_off.contains_key(id), pong.last_log, *id))
         });
         well.max().map(|(.., id)| id)

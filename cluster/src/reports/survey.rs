@@ -274,6 +274,7 @@ mod tests {
             has_quorum: None,
             refused: None,
             lease_ms: None,
+            is_slowing: false,
         })
     }
 

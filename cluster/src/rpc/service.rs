@@ -62,6 +62,9 @@ pub(crate) struct Pong {
     /// What is left of its lease, as it believes itself.
     #[n(14)]
     pub(crate) lease_ms: Option<u64>,
+    /// Its last flush was slow, though `storage` may not say so yet.
+    #[n(15)]
+    pub(crate) is_slowing: bool,
 }
 
 impl Pong {
@@ -282,6 +285,7 @@ impl Node {
             has_quorum: Some(self.has_quorum() && !self.lease().remaining().is_zero()),
             refused: self.shared.refused(),
             lease_ms: self.shared.leases.remaining_ms(self.id()),
+            is_slowing: self.health.is_slowing(),
         }
     }
 

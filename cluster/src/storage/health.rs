@@ -139,6 +139,11 @@ impl Health {
         if stalled || inner.pace.is_slow() { (StorageState::Slow, None) } else { (StorageState::Ok, None) }
     }
 
+    /// The disk is slow, or on its way to count as that.
+    pub(crate) fn is_slowing(&self) -> bool {
+        self.inner().pace.is_slowing()
+    }
+
     /// The node is being stopped: who waits gives up.
     pub(crate) fn stop(&self) {
         self.stopping.store(true, Ordering::Relaxed);

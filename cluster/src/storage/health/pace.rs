@@ -29,7 +29,12 @@ impl Pace {
         self.slow
     }
 
-    /// Whether it does.
+    /// Whether it does, or its last flush was slow.
+    pub(crate) fn is_slowing(&self) -> bool {
+        self.slow || self.in_a_row > 0
+    }
+
+    /// Whether it counts as slow.
     pub(crate) fn is_slow(&self) -> bool {
         self.slow
     }
