@@ -56,6 +56,7 @@ pub(crate) mod tests {
 
     pub(crate) fn cdr() -> CdrView {
         CdrView {
+            tariff: None,
             id: "0-1".into(),
             interaction: "0".into(),
             call: "0".into(),

@@ -87,7 +87,7 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
     let mut asked: BTreeMap<Wanted, Instant> = BTreeMap::new();
     loop {
         let view = shared.cluster.view();
-        let proxies = view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|trunk| trunk.proxy().ok());
+        let proxies = view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(Trunk::proxies);
         let names: Vec<Wanted> =
             proxies.filter(|proxy| proxy.address().is_none()).map(|proxy| wanted(&proxy)).collect();
         drop(view);

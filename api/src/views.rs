@@ -22,7 +22,7 @@ mod trace;
 pub use account::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView};
 pub use audit::AuditView;
 pub use call::{BusyView, CallView, LegView};
-pub use cdr::{CdrView, QualityView};
+pub use cdr::{CdrView, QualityView, TariffView};
 pub use cluster::{
     CheckupView, ClusterKeyView, DrainView, FindingView, HashView, InvitationView, MemberView, NodeHashView,
     OtherView, SalvageView, StatusView, SurvivesView,

@@ -18,7 +18,7 @@ use tandem_record::Rules;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
     Attempt, Batch, CallChange, CallDirection, CallEpoch, CallId, ClusterTime, Command, Incarnation,
-    InteractionId, NewCall, NodeEpoch, NodeId, NodeRecord, Origin, Party, Principal, Program, Proposal,
+    InteractionId, Mark, NewCall, NodeEpoch, NodeId, NodeRecord, Origin, Party, Principal, Program, Proposal,
     Reply, Revision, Role, State, TenantId,
 };
 
@@ -133,7 +133,7 @@ async fn call_often(node: Cluster, line: u64, times: u64) -> Result<(), Failed> 
         let now = node.now();
         let create = Command::CreateCall {
             node_epoch: node.node_epoch(),
-            call: new_call(node.node_id(), id, now),
+            call: NewCall { from: party(&(100 + line).to_string()), ..new_call(node.node_id(), id, now) },
             invite: None,
         };
         node.propose(acting.clone(), None, create).await?.outcome?;
@@ -173,7 +173,7 @@ fn new_call(owner: NodeId, id: CallId, start: ClusterTime) -> NewCall {
         from: party("100"),
         to: party("101"),
         start,
-        program: Program { flow: String::new(), path: Vec::new(), recorded: 0 },
+        program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
         change: CallChange { attempts: vec![attempt(start, None)], ..CallChange::default() },
     }
 }
@@ -218,6 +218,7 @@ fn large_state() -> Result<State, Failed> {
         state.apply_unchecked(position, &batch).outcomes.into_iter().collect::<Result<Vec<_>, _>>()
     };
     apply(Command::NodeStarted { node: record(NODE) })?;
+    apply(Command::Renew { node_epoch: NodeEpoch(1), attempt: 1, lease_ms: 1_800, mark: Mark::default() })?;
     for tenant in 1..=TENANTS {
         apply(support::configure(&format!("t{tenant}"), 100, PHONES))?;
         for number in 100..100 + PHONES {

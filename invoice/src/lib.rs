@@ -37,6 +37,9 @@ pub struct Document {
     /// What calls cost more, or less, since they were rated anew in this month.
     #[serde(default, skip_serializing_if = "is_nothing")]
     pub rated_anew: Money,
+    /// What the provider gave back in this month; below zero.
+    #[serde(default, skip_serializing_if = "is_nothing")]
+    pub refunds: Money,
     /// What is paid by the month.
     pub plans: Vec<Had>,
     /// All of it.
@@ -79,6 +82,8 @@ pub struct Calls {
     by_class: BTreeMap<NumberClass, (u64, u64, i64)>,
     /// What earlier calls cost more since they were rated anew.
     rated_anew: i64,
+    /// Below zero.
+    refunds: i64,
 }
 
 impl Calls {
@@ -95,16 +100,24 @@ impl Calls {
         *sum = sum.saturating_add(cost.0);
     }
 
-    /// An entry of the ledger by which a call was rated anew. Others say nothing that CDRs don't.
+    /// Counts an entry of the ledger that changes what was charged: a refund, or a call that was rated anew.
     pub fn correct(&mut self, LedgerEntry { entry, .. }: &LedgerEntry) {
-        if entry.kind == EntryKind::Call && !entry.reason.is_empty() {
-            self.rated_anew = self.rated_anew.saturating_sub(entry.amount.0);
-        }
+        let sum = match entry.kind {
+            EntryKind::Call if !entry.reason.is_empty() => &mut self.rated_anew,
+            EntryKind::Refund => &mut self.refunds,
+            EntryKind::Call
+            | EntryKind::Opening
+            | EntryKind::TopUp
+            | EntryKind::Adjustment
+            | EntryKind::Invoice => return,
+        };
+        *sum = sum.saturating_sub(entry.amount.0);
     }
 
     /// What all of them cost.
     pub fn cost(&self) -> Money {
-        Money(self.by_class.values().fold(self.rated_anew, |sum, (_, _, cost)| sum.saturating_add(*cost)))
+        let corrections = self.rated_anew.saturating_add(self.refunds);
+        Money(self.by_class.values().fold(corrections, |sum, (_, _, cost)| sum.saturating_add(*cost)))
     }
 }
 
@@ -115,7 +128,7 @@ impl Document {
         let Billing { issuer, address, tax_percent, .. } = config.account.as_ref()?.invoices.as_ref()?;
         let issuer = state.find::<Issuer>(TenantId::PROVIDER, issuer)?;
         let total = Money(calls.cost().0.checked_add(month.cost().0)?);
-        if calls.by_class.is_empty() && calls.rated_anew == 0 && total == Money(0) {
+        if calls.by_class.is_empty() && calls.rated_anew == 0 && calls.refunds == 0 && total == Money(0) {
             return None;
         }
         let zone = TimeZone::get(&config.timezone).unwrap_or(TimeZone::UTC);
@@ -142,11 +155,18 @@ impl Document {
             until: last(month.until),
             usage: calls.by_class.iter().map(usage).collect(),
             rated_anew: Money(calls.rated_anew),
+            refunds: Money(calls.refunds),
             plans: had.collect(),
             total,
             tax_percent: *tax_percent,
             tax: contained(total, *tax_percent),
         })
+    }
+
+    /// The lines that stand behind calls and plans, each with its name.
+    pub fn corrections(&self) -> impl Iterator<Item = (&'static str, Money)> {
+        let all = [("Earlier calls, rated anew", self.rated_anew), ("Refunds", self.refunds)];
+        all.into_iter().filter(|(_, amount)| !is_nothing(amount))
     }
 
     /// As it is kept.
@@ -211,6 +231,7 @@ mod tests {
                 cost: Money(12_345_678),
             }],
             rated_anew: Money(0),
+            refunds: Money(0),
             plans: (0..plans).map(had).collect(),
             total,
             tax_percent: Money(20_000_000),

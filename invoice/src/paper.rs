@@ -113,7 +113,7 @@ pub(crate) fn print(document: &Document, number: &str) -> Option<Vec<u8>> {
         .iter()
         .map(of_calls)
         .chain(document.plans.iter().map(of_plan))
-        .chain(rated_anew(document))
+        .chain(document.corrections().map(of_correction))
         .collect();
     let (mut pdf, mut rest, mut nth) = (Pdf::new(), rows.as_slice(), 1);
     loop {
@@ -203,9 +203,8 @@ fn of_calls(usage: &Usage) -> [String; 4] {
     [format!("Calls, {class}"), usage.calls.to_string(), minutes, usage.cost.to_string()]
 }
 
-fn rated_anew(document: &Document) -> Option<[String; 4]> {
-    let amount = Some(document.rated_anew).filter(|amount| *amount != Money(0))?;
-    Some(["Earlier calls, rated anew".to_owned(), String::new(), String::new(), amount.to_string()])
+fn of_correction((what, amount): (&str, Money)) -> [String; 4] {
+    [what.to_owned(), String::new(), String::new(), amount.to_string()]
 }
 
 fn of_plan(had: &Had) -> [String; 4] {

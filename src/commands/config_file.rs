@@ -51,6 +51,11 @@ fn say_what_goes(planned: &Applied) {
 
 pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Format>) -> anyhow::Result<()> {
     let config: WantedConfig = client.get("/v1/config", &[("with_secrets", word(with_secrets))]).await?;
+    if config.rate_decks.as_ref().is_some_and(|decks| !decks.is_empty()) {
+        progress(
+            "an export has no imported price lists, no blocks and no ledgers: to move a cluster, use `tandem backup`",
+        );
+    }
     print(&match format {
         Some(Format::Json) => json(&config)?,
         Some(Format::Yaml | Format::Table) | None => yaml(&config)?,

@@ -55,7 +55,10 @@ pub(super) async fn one(
             let what = format!("plan {}, {} to {}", one.plan, one.from, one.until);
             [what, String::new(), String::new(), one.cost.to_string()]
         });
-        let rows = table(["WHAT", "CALLS", "MINUTES", "AMOUNT"], calls.chain(plans));
+        let corrections = document
+            .corrections()
+            .map(|(what, amount)| [what.to_lowercase(), String::new(), String::new(), amount.to_string()]);
+        let rows = table(["WHAT", "CALLS", "MINUTES", "AMOUNT"], calls.chain(plans).chain(corrections));
         let (total, tax) = (&document.total, &document.tax);
         format!("{rows}total {} {total}, of which {tax} are tax\n", document.currency)
     })

@@ -217,7 +217,7 @@ pub(crate) fn create_call_with(id: u64, change: CallChange) -> Command {
         from: party("101"),
         to: party("102"),
         start: ClusterTime(u64::MAX),
-        program: Program { flow: String::new(), path: vec![step], recorded: 0 },
+        program: Program { flow: String::new(), path: vec![step], recorded: 0, payer: None },
         change,
     };
     Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None }

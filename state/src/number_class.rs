@@ -50,6 +50,7 @@ impl NumberClass {
         let dear =
             without_zero.as_deref().and_then(listed).filter(|(_, class)| !NumberClass::USUAL.contains(class));
         let listed = dear.or_else(|| listed(number)).map(|(prefix, class)| (prefix.len(), class));
+        let listed = directory(without_zero.as_deref().unwrap_or(number)).or(listed);
         // Of two that are as long the last one counts.
         let known = listed.into_iter().chain(said).max_by_key(|(length, _)| *length);
         let is_domestic = || !home.is_empty() && number.trim_start_matches('+').starts_with(home);
@@ -87,6 +88,12 @@ static LISTED: LazyLock<BTreeMap<&'static str, NumberClass>> = LazyLock::new(|| 
 fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
     let mut prefixes = (2..=number.len()).rev().filter_map(|length| number.get(..length));
     prefixes.find_map(|prefix| LISTED.get_key_value(prefix)).map(|(prefix, class)| (*prefix, *class))
+}
+
+/// Directory enquiries in Europe: 118 and up to three digits. Their length alone tells them from numbers in Reading.
+fn directory(number: &str) -> Option<(usize, NumberClass)> {
+    let rest = number.strip_prefix(country(number))?.strip_prefix("118")?;
+    (rest.len() <= 3).then_some((number.len(), NumberClass::Premium))
 }
 
 /// `+44` for `+440`. Italian numbers have their zero for good.
@@ -134,6 +141,8 @@ mod tests {
         use NumberClass::*;
         for (number, class) in [
             ("+442079460123", Domestic),
+            ("+44118118", Premium),
+            ("+441184960123", Domestic),
             ("+449098790123", Premium),
             ("+4409098790123", Premium),
             ("+4402079460123", Domestic),

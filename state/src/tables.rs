@@ -100,7 +100,7 @@ pub struct State {
     /// Derived: how many calls each trunk carries, both ways together.
     pub carried: OrdMap<String, u32>,
     /// Derived: money that is set aside for the calls of each who makes them.
-    pub set_aside: OrdMap<(TenantId, String), Money>,
+    pub set_aside: OrdMap<(TenantId, String, Initiator), Exposure>,
     /// Derived: callers for whom nobody has had time yet, by tenant, queue and place.
     pub waiting: OrdMap<(TenantId, String, u64), CallId>,
     /// Derived: whom queues ring, and for which call.

@@ -2,9 +2,8 @@
 
 use tandem_sip::uri::Uri;
 use tandem_state::money::Money;
-use tandem_state::{CallDirection, Cause, Party, Shortcoming, Suspicion, TenantId};
+use tandem_state::{CallDirection, Cause, Party, TenantId};
 
-use crate::call::Place;
 use crate::codes;
 use crate::identity::Caller;
 use crate::known::Known;
@@ -73,20 +72,20 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     }
     let caller = Caller { own: Some(&party), is_proved: true, ..Caller::default() };
     let has_room = is_emergency || made < limit;
-    let routed = match has_room {
-        true => trunks::lead_on(known, tenant, caller, dialled).map_err(|refused| refused.cause),
-        false => Err(Cause::LimitReached),
-    };
-    let routed = routed.and_then(|route| match refused_by_the_log(known, tenant, from, &route) {
-        None => Ok(route),
-        Some(cause) => Err(cause),
-    });
+    let routed = if has_room { decide(known, tenant, caller, dialled) } else { Err(Cause::LimitReached) };
     let direction = if is_outside { CallDirection::Outbound } else { CallDirection::Internal };
     let outcome = match routed {
-        Ok(route) => reached(known, tenant, &mut steps, &route),
+        Ok(route) => reached(known, tenant, &mut steps, &party, &route),
         Err(cause) => Outcome::Refused(cause, refusal::answer_in(direction, cause).status),
     };
     Explained { steps, outcome }
+}
+
+/// What the node decides, and then the log.
+fn decide(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, dialled: &str) -> Result<Route, Cause> {
+    let route = trunks::lead_on(known, tenant, caller, dialled).map_err(|refused| refused.cause)?;
+    let payer = caller.own.map_or("", |own| &own.number);
+    refused_by_the_log(known, tenant, payer, &route).map_or(Ok(route), Err)
 }
 
 /// Why the log would not set the first stretch aside.
@@ -118,41 +117,45 @@ fn reached(
     known: &Known<'_>,
     tenant: TenantId,
     steps: &mut Vec<(&'static str, String)>,
+    from: &Party,
     route: &Route,
 ) -> Outcome {
-    let trunk = route.targets.iter().find_map(|target| target.line.as_ref());
-    if let Some((extension, other)) = route.place.as_ref().and_then(Place::pbx) {
-        let pbx = known.view.extension(tenant, extension);
-        let is_there = pbx.is_some_and(|pbx| routing::is_reached(known, tenant, pbx));
-        let goes =
-            if is_there { "go there while it can't be reached" } else { "go there now: it can't be reached" };
-        steps.push(("pbx", format!("{extension} names {other}: its calls {goes}")));
-        let own = Party { number: route.to.number.clone(), name: String::new() };
-        return match trunks::place(known, tenant, &own, other, false) {
-            _ if is_there => Outcome::Extension(extension.to_owned()),
-            Ok(route) => reached(known, tenant, steps, &route),
-            Err(refused) => Outcome::Refused(
-                refused.cause,
-                refusal::answer_in(CallDirection::Outbound, refused.cause).status,
-            ),
+    let Some(place) = &route.place else {
+        let line = route.targets.iter().find_map(|target| target.line.as_ref());
+        let trunk = line.map(|line| line.trunk.clone()).filter(|trunk| !trunk.is_empty());
+        return trunk.map_or_else(|| Outcome::Extension(route.to.number.clone()), Outcome::Trunk);
+    };
+    let payer = if place.is_callees() { &route.to } else { from };
+    let caller = Caller { own: Some(payer), ..Caller::default() };
+    let is_there = |number: &str| match known.view.extension(tenant, number) {
+        Some(extension) => routing::is_reached(known, tenant, extension),
+        None => decide(known, tenant, caller, number).is_ok(),
+    };
+    let callee = known.view.extension(tenant, &route.to.number);
+    let mut instead = callee.and_then(|own| place.forwards_to(own, is_there(&own.number)));
+    if let Some((pbx, other)) = place.pbx() {
+        if is_there(pbx) {
+            steps.push(("pbx", format!("{pbx} names {other}: its calls go there while it can't be reached")));
+            return Outcome::Extension(pbx.to_owned());
+        }
+        steps.push(("pbx", format!("{pbx} names {other}: its calls go there now: it can't be reached")));
+        instead = Some(other);
+    }
+    if let Some(number) = instead.and_then(|number| routing::outside(known.view, tenant, number)) {
+        steps.push(("forward", format!("{} forwards the call to {number}, and pays for that", payer.number)));
+        tell_money(known, steps, tenant, &payer.number, &number);
+        tell_carriers(known, steps, tenant, &payer.number, &number);
+        return match decide(known, tenant, caller, &number) {
+            Ok(route) => reached(known, tenant, steps, payer, &route),
+            Err(cause) => Outcome::Refused(cause, refusal::answer_for(cause).status),
         };
     }
-    match (&route.place, trunk) {
-        (Some(place), _) => {
-            let is_there = |number: &String| {
-                let own = known.view.extension(tenant, number);
-                own.is_none_or(|extension| routing::is_reached(known, tenant, extension))
-            };
-            // Of a queue nobody is named.
-            let unanswered =
-                |to: &[String]| (!to.is_empty() && !to.iter().any(is_there)).then_some("unreachable");
-            let told = place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX);
-            steps.extend(told.map(|one| ("flow", format!("{}: {}", one.step, one.what))));
-            Outcome::Flow(route.to.name.clone())
-        }
-        (None, Some(line)) if !line.trunk.is_empty() => Outcome::Trunk(line.trunk.clone()),
-        (None, _) => Outcome::Extension(route.to.number.clone()),
-    }
+    // Of a queue nobody is named.
+    let unanswered =
+        |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_there(one))).then_some("unreachable");
+    let told = place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX);
+    steps.extend(told.map(|one| ("flow", format!("{}: {}", one.step, one.what))));
+    Outcome::Flow(route.to.name.clone())
 }
 
 fn tell_money(
@@ -171,11 +174,7 @@ fn tell_money(
         return steps.push(("price", "the tenant has no account: its calls are not charged".to_owned()));
     };
     if let Some(block) = known.view.block_of(tenant, from) {
-        let why = match block.why {
-            Suspicion::ManyCalls => "many calls in a minute",
-            Suspicion::NewCountries => "many countries that nobody called before",
-            Suspicion::BarredNumbers => "many calls to numbers that it may not call",
-        };
+        let why = block.why.words();
         steps.push(("block", format!("{from} is blocked: {why}")));
     }
     let price = price::of(known, config, &terms.rate_deck, number).ok().flatten();
@@ -232,12 +231,11 @@ fn tell_carriers(
             Some(NotTaken::Full) => ", and all its channels are taken",
             Some(NotTaken::Closed) => ", and takes no calls at this hour",
             Some(NotTaken::NoPrice) => ", because its rate deck has no price for the number",
-            Some(NotTaken::BelowCost) => ", which is more than the tenant pays",
+            Some(NotTaken::BelowCost) => {
+                ", and a minute, three minutes or an hour by it cost more than the tenant pays"
+            }
             None => match demotion {
-                Some(Shortcoming::FewTaken) => ", and takes few calls now: others come first",
-                Some(Shortcoming::FewAnswered) => ", and few calls by it are answered: others come first",
-                Some(Shortcoming::SlowToRing) => ", and is slow to ring now: others come first",
-                Some(Shortcoming::PoorSound) => ", and sounds bad now: others come first",
+                Some(why) => &format!(", and {} now: others come first", why.words()),
                 None if trunks::is_avoided(known, trunk) => {
                     ", and took no call a moment ago: others come first"
                 }

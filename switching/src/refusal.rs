@@ -61,6 +61,16 @@ pub fn answer_for(cause: Cause) -> Answer {
 pub fn answer_in(direction: CallDirection, cause: Cause) -> Answer {
     match (direction, cause) {
         (CallDirection::Outbound, Cause::Unreachable) => answer(503, "Service Unavailable", "unreachable"),
+        // A tenant's money and rights are no business of a stranger whose call it forwards.
+        (
+            CallDirection::Inbound,
+            Cause::NoCredit
+            | Cause::NoRate
+            | Cause::SpendLimit
+            | Cause::ClassNotAllowed
+            | Cause::ExtensionBlocked
+            | Cause::BelowCost,
+        ) => answer(480, "Temporarily Unavailable", answer_for(cause).metric),
         _ => answer_for(cause),
     }
 }

@@ -281,10 +281,18 @@ pub fn seek(
                 cause = unwilling.unwrap_or(cause);
                 (to, if unwilling.is_some() { Vec::new() } else { phones() }, None)
             }
-            None if !may_call(number) => (nobody(), Vec::new(), None),
+            None if !may_call(number) => {
+                cause = Cause::LimitReached;
+                (nobody(), Vec::new(), None)
+            }
             None => match trunks::lead_on(known, tenant, caller, number) {
                 Ok(route) => (route.to, route.targets, route.place),
-                Err(refused) => (refused.to, Vec::new(), None),
+                Err(refused) => {
+                    if outside(known.view, tenant, number).is_some() {
+                        cause = refused.cause;
+                    }
+                    (refused.to, Vec::new(), None)
+                }
             },
         };
         Sought { to, phones: draw(targets), place, cause }

@@ -122,6 +122,10 @@ fn up(known: &Known<'_>, record: &state::Call) -> Option<Up> {
 
 /// Where a call is in its callflow, as that is now.
 fn place(known: &Known<'_>, record: &state::Call) -> Option<Place> {
+    Some(step(known, record)?.paid_by(record.program.payer.as_deref()))
+}
+
+fn step(known: &Known<'_>, record: &state::Call) -> Option<Place> {
     let zone = &known.view.tenant(record.tenant)?.timezone;
     if record.program.appointment().is_some() {
         let one = known.view.find::<Appointment>(record.tenant, &record.appointment)?;

@@ -1,10 +1,11 @@
 //! Calls to outside and from there: which trunk takes a number, by which of its addresses, and whom a carrier's call means.
 
+mod offers;
 mod sign_up;
 
+pub(crate) use offers::{NotTaken, Offer, offers};
 pub use sign_up::{Said, SignUp};
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -15,10 +16,7 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
-use tandem_state::archive::Stream;
-use tandem_state::config::{Login, Number, NumberTarget, Proxy, RateDeck, Shows, Trunk};
-use tandem_state::money::Money;
-use tandem_state::rates::USUAL_TALK_S;
+use tandem_state::config::{Login, Number, NumberTarget, Proxy, Shows, Trunk};
 use tandem_state::{CallDirection, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
 use crate::admission::User;
@@ -136,7 +134,7 @@ fn to_outside(
         let target = neighbours::target(known, &to, caller).into_iter();
         return Ok(Route { direction: CallDirection::Outbound, to, targets: target.collect(), place: None });
     }
-    if fitting(known, tenant, &to.number).next().is_none() {
+    if offers::fitting(known, tenant, &to.number).next().is_none() {
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }
     let charge = match is_emergency {
@@ -172,153 +170,10 @@ const SHORTEST: usize = "1112".len();
 /// No number has more digits (E.164).
 const LONGEST: usize = 15;
 
-/// A trunk that takes numbers like this one.
-#[derive(Debug)]
-pub(crate) struct Offer<'a> {
-    pub(crate) trunk: &'a Trunk,
-    /// How many characters of the number it is named for.
-    length: usize,
-    /// What a usual talk costs the provider, if its price list is known.
-    pub(crate) cost: Option<(&'a str, Money)>,
-    /// Why it does not get this call.
-    pub(crate) refused: Option<NotTaken>,
-}
-
-/// Why a trunk does not get a call. What a caller hears is the first of them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum NotTaken {
-    /// All channels are taken.
-    Full,
-    /// It costs more than the tenant pays.
-    BelowCost,
-    /// The carrier has no price for the number.
-    NoPrice,
-    /// It takes no calls at this hour.
-    Closed,
-}
-
-impl NotTaken {
-    fn cause(self) -> Cause {
-        match self {
-            NotTaken::Full | NotTaken::Closed => Cause::LimitReached,
-            NotTaken::BelowCost => Cause::BelowCost,
-            NotTaken::NoPrice => Cause::UnknownNumber,
-        }
-    }
-}
-
-/// Who takes calls to a country takes its emergency calls, and if nobody does, whoever takes calls.
-fn fitting<'a>(
-    known: &Known<'a>,
-    tenant: TenantId,
-    number: &str,
-) -> impl Iterator<Item = (usize, &'a Trunk)> + use<'a> {
-    let country = emergency_country(known.view, tenant, number);
-    let like = country.clone().unwrap_or_else(|| number.to_owned());
-    let is_better_than_nobody = move |trunk: &Trunk| country.is_some() && !trunk.prefixes.is_empty();
-    let fits = move |trunk: &Trunk| trunk.fits(&like).or_else(|| is_better_than_nobody(trunk).then_some(0));
-    known.view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(move |trunk| Some((fits(trunk)?, trunk)))
-}
-
-/// The trunks that take numbers like this one, in the order in which they are tried: the longest prefix first, and then the cheapest. Those
-/// that serve badly come after all others.
-/// An emergency call asks for no price and no room.
-pub(crate) fn offers<'a>(
-    known: &Known<'a>,
-    tenant: TenantId,
-    number: &str,
-    charge: Option<&Charge>,
-) -> Vec<Offer<'a>> {
-    let is_emergency = known.view.is_emergency(tenant, number);
-    let currency = known.view.tenant(tenant).map_or("", |config| config.currency.as_str());
-    let offer = |(length, trunk): (usize, &'a Trunk)| {
-        let (cost, refused) =
-            if is_emergency { (None, None) } else { judged(known, tenant, trunk, number, charge) };
-        Offer { trunk, length, cost, refused }
-    };
-    let mut offers: Vec<Offer<'_>> = fitting(known, tenant, number).map(offer).collect();
-    let rank = |offer: &Offer<'a>| {
-        let cost = offer.cost.map(|(of, cost)| (of != currency, of, cost));
-        let is_demoted = known.view.demotion_of(&offer.trunk.name, known.now.cluster).is_some();
-        // Who takes no calls to the country is better than nobody, where help is needed.
-        let is_makeshift = offer.length == 0 && is_emergency;
-        (is_makeshift, is_demoted, Reverse(offer.length), cost.is_none(), cost, offer.trunk.weight.is_none())
-    };
-    offers.sort_by_key(rank);
-    let ended = known.view.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
-    let mut chance = ended.wrapping_add(known.view.calls.len() as u64);
-    for equal in offers.chunk_by_mut(|one, next| rank(one) == rank(next)) {
-        by_weight(equal, &mut chance);
-    }
-    offers
-}
-
-/// Puts trunks that are as good into an order in which each comes first as often as its weight says. Whoever asks by the same state gets the same.
-fn by_weight(equal: &mut [Offer<'_>], chance: &mut u64) {
-    let weight = |offer: &Offer<'_>| u64::from(offer.trunk.weight.unwrap_or(0));
-    for first in 0..equal.len() {
-        let Some(left) = equal.get_mut(first..) else { return };
-        let all: u64 = left.iter().map(weight).sum();
-        if all == 0 {
-            return;
-        }
-        // SplitMix64: numbers that follow each other give others that don't.
-        *chance = chance.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (*chance ^ (*chance >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        let mut drawn = (mixed ^ (mixed >> 31)) % all;
-        let chosen = left.iter().position(|offer| {
-            let is_it = drawn < weight(offer);
-            drawn = drawn.saturating_sub(weight(offer));
-            is_it
-        });
-        left.swap(0, chosen.unwrap_or(0));
-    }
-}
-
-fn judged<'a>(
-    known: &Known<'a>,
-    tenant: TenantId,
-    trunk: &'a Trunk,
-    number: &str,
-    charge: Option<&Charge>,
-) -> (Option<(&'a str, Money)>, Option<NotTaken>) {
-    let is_full = known.view.free_channels(trunk) == Some(0);
-    let config = known.view.tenant(tenant);
-    let is_closed =
-        trunk.hours.as_ref().zip(config).is_some_and(|(hours, own)| !price::is_open(known, own, hours));
-    let full = is_full.then_some(NotTaken::Full).or_else(|| is_closed.then_some(NotTaken::Closed));
-    let deck = known.view.find::<RateDeck>(TenantId::PROVIDER, &trunk.rate_deck);
-    let Some((config, deck)) = config.zip(deck) else { return (None, full) };
-    let cost = match price::of(known, config, &trunk.rate_deck, number) {
-        Ok(Some(price)) => price.rate.usual_price(),
-        Ok(None) => return (None, Some(NotTaken::NoPrice)),
-        // It is read in a moment.
-        Err(_) => return (None, full),
-    };
-    // The provider earns what his own customer pays: a reseller, where there is one.
-    let charge = charge.map(|charge| charge.levels().last().map_or(charge, |level| &level.charge));
-    let retail = charge.and_then(|charge| known.view.find::<RateDeck>(TenantId::PROVIDER, &charge.deck));
-    // What is in another currency can't be compared.
-    let is_below = retail.is_some_and(|retail| {
-        let earned = charge.and_then(|charge| charge.tariff.price(USUAL_TALK_S)).unwrap_or_default();
-        !retail.below_cost && retail.currency == deck.currency && earned < cost
-    });
-    let refused = full.or_else(|| is_below.then_some(NotTaken::BelowCost));
-    (Some((deck.currency.as_str(), cost)), refused)
-}
-
 /// Whether no address of a trunk took a call lately.
 pub(crate) fn is_avoided(known: &Known<'_>, trunk: &Trunk) -> bool {
-    trunk.proxy().is_ok_and(|proxy| {
-        let hops = hops(known, &proxy);
-        !hops.is_empty() && hops.iter().all(|hop| known.around.is_avoided(hop.address))
-    })
-}
-
-fn emergency_country(view: &State, tenant: TenantId, number: &str) -> Option<String> {
-    let rules = view.tenant(tenant)?.dial_rules.as_ref()?;
-    view.is_emergency(tenant, number).then(|| format!("+{}", rules.country))
+    let hops = hops(known, trunk);
+    !hops.is_empty() && hops.iter().all(|(_, hop)| known.around.is_avoided(hop.address))
 }
 
 fn targets(
@@ -328,21 +183,19 @@ fn targets(
     caller: Caller<'_>,
     charge: Option<&Charge>,
 ) -> Vec<Target> {
-    let Ok(proxy) = trunk.proxy() else { return Vec::new() };
-    let host = if proxy.host.contains(':') { format!("[{}]", proxy.host) } else { proxy.host.to_owned() };
-    let port = proxy.port.map(|port| format!(":{port}")).unwrap_or_default();
     let number = match (&trunk.number_prefix, to.number.strip_prefix('+')) {
         // In a URI a `#` begins something else.
         (Some(prefix), Some(digits)) => format!("{}{digits}", prefix.replace('#', "%23")),
         _ => to.number.clone(),
     };
-    let line = Arc::new(Line {
-        shown: identity::to_outside(&host, &number, trunk.shows, caller),
-        called: format!("sip:{number}@{host}"),
-        charge: charge.cloned(),
-        ..line(trunk)
-    });
-    let target = |hop: Hop| {
+    let target = |(proxy, hop): (Proxy<'_>, Hop)| {
+        let (host, port) = (proxy.uri_host(), proxy.port.map(|port| format!(":{port}")).unwrap_or_default());
+        let line = Arc::new(Line {
+            shown: identity::to_outside(&host, &number, trunk.shows, caller),
+            called: format!("sip:{number}@{host}"),
+            charge: charge.cloned(),
+            ..line(trunk)
+        });
         let flow = flow(known, hop, proxy.host)?;
         let transport = match hop.transport {
             Transport::Udp => String::new(),
@@ -350,18 +203,16 @@ fn targets(
         };
         let sent_by = routing::sent_by(known.view, &flow);
         let target = Target::by(flow, sent_by, format!("sip:{number}@{host}{port}{transport}"));
-        Some(Target { srtp: trunk.srtp, line: Some(Arc::clone(&line)), ..target })
+        Some(Target { srtp: trunk.srtp, line: Some(line), ..target })
     };
-    hops(known, &proxy).into_iter().filter_map(target).collect()
+    hops(known, trunk).into_iter().filter_map(target).collect()
 }
 
 /// The OPTIONS by which all addresses of a trunk are asked whether they are there, each with the dialog that its answer names.
 pub fn pings(known: &Known<'_>, trunk: &Trunk, product: &str) -> Vec<(DialogId, Message, Flow)> {
-    let Ok(proxy) = trunk.proxy() else { return Vec::new() };
-    let host = if proxy.host.contains(':') { format!("[{}]", proxy.host) } else { proxy.host.to_owned() };
-    let ping = |hop: Hop| {
+    let ping = |(proxy, hop): (Proxy<'_>, Hop)| {
         let (flow, dialog) = (flow(known, hop, proxy.host)?, DialogId::from(known.draw_leg()));
-        let (sent_by, uri) = (routing::sent_by(known.view, &flow), format!("sip:{host}"));
+        let (sent_by, uri) = (routing::sent_by(known.view, &flow), format!("sip:{}", proxy.uri_host()));
         let message = RequestBuilder::new(Method::Options, &uri)
             .via(in_sip(flow.transport).name(), &sent_by, &dialog.branch(1, ""))
             .max_forwards(70)
@@ -375,11 +226,19 @@ pub fn pings(known: &Known<'_>, trunk: &Trunk, product: &str) -> Vec<(DialogId, 
             .header(Header::UserAgent, product);
         Some((dialog, message.build().ok()?, flow))
     };
-    hops(known, &proxy).into_iter().filter_map(ping).collect()
+    hops(known, trunk).into_iter().filter_map(ping).collect()
+}
+
+/// The addresses of all proxies of a trunk, in their order.
+fn hops<'a>(known: &Known<'_>, trunk: &'a Trunk) -> Vec<(Proxy<'a>, Hop)> {
+    trunk
+        .proxies()
+        .flat_map(|proxy| resolved(known, &proxy).into_iter().map(move |hop| (proxy, hop)))
+        .collect()
 }
 
 /// An address needs no DNS.
-fn hops(known: &Known<'_>, proxy: &Proxy<'_>) -> Vec<Hop> {
+fn resolved(known: &Known<'_>, proxy: &Proxy<'_>) -> Vec<Hop> {
     let Some(ip) = proxy.address() else { return known.around.hops(proxy) };
     let transport = proxy.transport.unwrap_or(Transport::Udp);
     let usual = if transport == Transport::Tls { SECURE_PORT } else { PORT };
@@ -402,7 +261,9 @@ fn flow(known: &Known<'_>, hop: Hop, host: &str) -> Option<Flow> {
 
 /// A new connection to a carrier that another node had one to.
 pub(crate) fn connected(known: &Known<'_>, trunk: &str, lost: &Flow) -> Option<Flow> {
-    let proxy = known.view.find::<Trunk>(TenantId::PROVIDER, trunk)?.proxy().ok()?;
+    let trunk = known.view.find::<Trunk>(TenantId::PROVIDER, trunk)?;
+    let found = hops(known, trunk).into_iter().find(|(_, hop)| hop.address == lost.remote);
+    let proxy = found.map(|(proxy, _)| proxy).or_else(|| trunk.proxies().next())?;
     flow(known, Hop { transport: lost.transport, address: lost.remote }, proxy.host)
 }
 

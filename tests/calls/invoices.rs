@@ -53,6 +53,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     ann.hang_up(&mut out);
     outside.ended(&inc);
     demo.await_no_calls(&account);
+    demo.json(1, &["account", "refund", "acme", "0.06", "--reason", "a bad line"]);
     assert!(begun.elapsed() < LEFT - Duration::from_secs(5), "the machine is too slow for this test");
     assert!(demo.items(2, "/v1/invoices").is_empty());
 
@@ -71,7 +72,13 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     assert_eq!((&document["usage"], &document["plans"][0]["plan"]), (&usage, &"basic".into()), "{document}");
     let entries = demo.items(asked, "/v1/tenants/acme/ledger");
     let kinds: Vec<&Value> = entries.iter().map(|entry| &entry["kind"]).collect();
-    assert_eq!(kinds, ["invoice", "call", "opening"]);
+    assert_eq!(kinds, ["invoice", "refund", "call", "opening"]);
+    let others: Vec<&Value> = entries.iter().map(|entry| &entry["contra_account"]).collect();
+    assert_eq!(others, ["plan_revenue", "refunds", "call_revenue", "opening_balances"]);
+    assert_eq!(
+        (&document["refunds"], &invoices[0]["total"]),
+        (&"-0.06".into(), &document["plans"][0]["cost"])
+    );
     assert_eq!(entries[0]["amount"], format!("-{}", document["plans"][0]["cost"].as_str().expect("money")));
 
     let file = demo.dir.join("invoice.pdf").display().to_string();
@@ -79,9 +86,15 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let read =
         std::process::Command::new("pdftotext").args(["-layout", &file, "-"]).output().expect("pdftotext");
     let text = String::from_utf8_lossy(&read.stdout).into_owned();
-    for said in
-        ["Provider Ltd.", "Acme Ltd.", "Invoice 00000001", "Calls, domestic", "0:01", "of which 20 % tax"]
-    {
+    for said in [
+        "Provider Ltd.",
+        "Acme Ltd.",
+        "Invoice 00000001",
+        "Calls, domestic",
+        "0:01",
+        "Refunds",
+        "of which 20 % tax",
+    ] {
         assert!(text.contains(said), "{said} in {text}");
     }
     let mail = eventually(3 * SOON, "the mail", || server.mails().into_iter().next());

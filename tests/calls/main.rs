@@ -25,6 +25,7 @@ mod lamps;
 mod mails;
 mod menus;
 mod panics;
+mod payers;
 mod pbx;
 mod pictures;
 mod prices;

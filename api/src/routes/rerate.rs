@@ -170,7 +170,7 @@ fn shown(view: &State, looked_at: u64, changes: &[(Correction, Money)]) -> Rerat
     };
     RerateView {
         calls: looked_at,
-        changed: changes.len() as u64,
+        changed: changes.iter().map(|(one, _)| &one.cdr).collect::<BTreeSet<_>>().len() as u64,
         difference: Money(sum).to_string(),
         changes: changes.iter().take(SHOWN).map(item).collect(),
     }

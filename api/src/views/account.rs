@@ -73,6 +73,10 @@ pub struct LedgerEntryView {
     pub kind: String,
     /// Below zero when it was taken.
     pub amount: String,
+    /// The provider's account that has the same amount with the other sign: `opening_balances`, `call_revenue`, `payments`,
+    /// `refunds`, `adjustments` or `plan_revenue`.
+    #[serde(default)]
+    pub contra_account: String,
     /// What there was after it.
     pub balance: String,
     /// The CDR that it is about.
@@ -91,6 +95,7 @@ impl LedgerEntryView {
             time: rfc3339(*at),
             kind: word(entry.kind),
             amount: entry.amount.to_string(),
+            contra_account: entry.kind.contra_account().to_owned(),
             balance: balance.to_string(),
             cdr: Some(entry.cdr.clone()).filter(|cdr| !cdr.is_empty()),
             author: principal(state, author),
@@ -115,7 +120,7 @@ pub struct BlockView {
     pub tenant: String,
     /// Which.
     pub extension: String,
-    /// `many_calls`, `new_countries` or `barred_numbers`.
+    /// `many_calls`, `calls_at_once`, `high_cost`, `new_countries` or `barred_numbers`.
     pub why: String,
     /// Since when.
     #[schema(format = DateTime)]

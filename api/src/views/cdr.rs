@@ -1,7 +1,9 @@
 //! A call detail record.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
-use tandem_state::{Cdr, Quality, State};
+use tandem_state::{Cdr, Charge, Quality, State};
 use utoipa::ToSchema;
 
 use super::{node_name, tenant_name, word};
@@ -59,6 +61,35 @@ pub struct CdrView {
     pub epoch: u64,
     /// Media figures, when there were any.
     pub quality: Option<QualityView>,
+    /// How the tenant's cost came about; left out when the call had no price.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tariff: Option<TariffView>,
+}
+
+/// The price of a call as it was when the call began. Amounts are decimal strings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TariffView {
+    /// The price list.
+    pub rate_deck: String,
+    /// Since when its imported version was in force; `null`: the rates of the configuration counted.
+    #[schema(format = DateTime)]
+    pub version: Option<String>,
+    /// The row that matched.
+    pub prefix: String,
+    /// The kind of number, such as `domestic`.
+    pub class: String,
+    /// For 60 seconds.
+    pub per_minute: String,
+    /// Other prices of a minute that began during the call, by their times.
+    pub later: BTreeMap<String, String>,
+    /// For the connection.
+    pub connect: String,
+    /// The least that the answered call cost.
+    pub minimum: String,
+    /// How talk was counted, such as `60/1`.
+    pub increments: String,
+    /// Seconds that free minutes paid.
+    pub free_s: u32,
 }
 
 /// Media figures, the worse of both directions.
@@ -106,6 +137,27 @@ impl CdrView {
             node: node_name(state, cdr.node),
             epoch: cdr.epoch.0,
             quality: cdr.quality.map(QualityView::of),
+            tariff: cdr.charge.as_ref().map(|charge| TariffView::of(cdr, charge)),
+        }
+    }
+}
+
+impl TariffView {
+    fn of(cdr: &Cdr, charge: &Charge) -> TariffView {
+        let paid_ms = charge.tariff.increments.paid(cdr.billed_s) * 1_000;
+        let later =
+            charge.turns.iter().filter(|turn| cdr.answer.is_some_and(|at| turn.at < at.plus_ms(paid_ms)));
+        TariffView {
+            rate_deck: charge.deck.clone(),
+            version: (charge.since.0 > 0).then(|| rfc3339(charge.since)),
+            prefix: charge.prefix.clone(),
+            class: charge.class.to_string(),
+            per_minute: charge.tariff.per_minute.to_string(),
+            later: later.map(|turn| (rfc3339(turn.at), turn.per_minute.to_string())).collect(),
+            connect: charge.tariff.connect.to_string(),
+            minimum: charge.tariff.minimum.to_string(),
+            increments: charge.tariff.increments.to_string(),
+            free_s: charge.free_s.min(cdr.billed_s),
         }
     }
 }

@@ -198,7 +198,7 @@ impl People {
                 charge: None,
                 carriers: Vec::new(),
             };
-            let program = Some(Program { flow: String::new(), path: Vec::new(), recorded: 0 });
+            let program = Some(Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None });
             CallChange { program, legs: vec![leg], attempts: vec![attempt], ..CallChange::default() }
         };
         self.tell(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })
@@ -233,7 +233,8 @@ impl People {
         self.witness.is_called(&appointment, id);
         let kind = StepKind::Named(Stand::Dial(Default::default()));
         let path = vec![Step { id: appointment, kind }];
-        let mut call = new_call(id, "700", Program { flow: APPOINTMENT.into(), path, recorded: 0 });
+        let mut call =
+            new_call(id, "700", Program { flow: APPOINTMENT.into(), path, recorded: 0, payer: None });
         call.direction = CallDirection::Outbound;
         self.tell(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })?;
         if below(&mut self.random, 4) == 0 {
@@ -249,8 +250,11 @@ impl People {
         match below(&mut self.random, 3) {
             0 if is_free => {
                 let id = CallId(u128::from(self.seq) + 1_000_000);
-                let mut call =
-                    new_call(id, &agent, Program { flow: String::new(), path: Vec::new(), recorded: 0 });
+                let mut call = new_call(
+                    id,
+                    &agent,
+                    Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+                );
                 call.direction = CallDirection::Internal;
                 self.witness.busy.insert(id, agent);
                 self.tell(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })

@@ -12,7 +12,7 @@ pub(super) fn waits(queue: &str, in_vain: u32) -> Program {
 
 pub(super) fn stands(stand: QueueStand) -> Program {
     let (id, kind) = (stand.queue.clone(), StepKind::Named(Stand::Wait(stand)));
-    Program { flow: "(queue)".into(), path: vec![Step { id, kind }], recorded: 0 }
+    Program { flow: "(queue)".into(), path: vec![Step { id, kind }], recorded: 0, payer: None }
 }
 
 pub(super) fn new_call(id: CallId, from: &str, program: Program) -> NewCall {

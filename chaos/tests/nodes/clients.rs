@@ -237,7 +237,7 @@ impl Client {
             from: party("101"),
             to: party("102"),
             start: view.time,
-            program: Program { flow: String::new(), path: Vec::new(), recorded: 0 },
+            program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
             change: CallChange { attempts: vec![attempt], ..CallChange::default() },
         };
         let create = Command::CreateCall { node_epoch: self.node.node_epoch(), call, invite: None };

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
-use tandem_state::{Demotion, NodeRecord, Shortcoming, State};
+use tandem_state::{Demotion, NodeRecord, State};
 
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
@@ -222,15 +222,7 @@ fn versions(own: &str, answers: &[(&NodeRecord, Option<Measured>)], in_force: u1
 
 /// Those that serve badly come after all others by themselves.
 fn carriers(view: &State) -> Finding {
-    let told = |(trunk, demotion): (&str, Demotion)| {
-        let what = match demotion.why {
-            Shortcoming::FewTaken => "takes few calls",
-            Shortcoming::FewAnswered => "has few answers",
-            Shortcoming::SlowToRing => "is slow to ring",
-            Shortcoming::PoorSound => "sounds bad",
-        };
-        format!("{trunk} {what}")
-    };
+    let told = |(trunk, demotion): (&str, Demotion)| format!("{trunk} {}", demotion.why.words());
     let all: Vec<String> = view.demoted().map(told).collect();
     if all.is_empty() {
         return Finding::ok("carriers", "none serves badly");

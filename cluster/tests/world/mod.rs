@@ -362,7 +362,7 @@ pub(crate) fn create_call(node: &Cluster, id: u128) -> Command {
             from: party(&id.to_string()),
             to: party("102"),
             start: now,
-            program: Program { flow: String::new(), path: Vec::new(), recorded: 0 },
+            program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
             change: CallChange {
                 attempts: vec![Attempt {
                     number: 1,

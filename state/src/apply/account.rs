@@ -22,7 +22,7 @@ impl State {
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let Some(terms) = terms else { return Money(i64::MAX) };
         let all = self.purses(tenant, terms).into_iter().chain([self.purse_of(tenant, terms, caller)]);
-        all.map(|(left, _)| left).min().unwrap_or_default()
+        all.map(|(left, _)| left).min().unwrap_or_default().max(Money(0))
     }
 
     /// Why the log would refuse a call at this price now, if it would.
@@ -114,10 +114,16 @@ impl State {
         let Some(limit) = terms.spend_limits.extension_daily else {
             return (Money(i64::MAX), Refusal::NoCredit);
         };
-        let spent = self.accounts.get(&tenant).and_then(|account| account.callers.get(caller));
-        let reserved = self.set_aside.get(&(tenant, caller.to_owned())).copied().unwrap_or_default();
-        let what = format!("daily (extension {caller})");
-        (left(Some(limit), spent.map(|caller| caller.spent), reserved), Refusal::SpendLimit(what))
+        let left = [Initiator::Tenant, Initiator::Stranger].into_iter().fold(limit, |limit, initiator| {
+            let spent =
+                self.accounts.get(&tenant).map(|account| account.caller(caller, initiator, self.time).spent);
+            left(Some(limit), spent, self.exposure(tenant, caller, initiator).reserved)
+        });
+        (left, Refusal::SpendLimit(format!("daily (extension {caller})")))
+    }
+
+    pub(super) fn exposure(&self, tenant: TenantId, payer: &str, initiator: Initiator) -> Exposure {
+        self.set_aside.get(&(tenant, payer.to_owned(), initiator)).copied().unwrap_or_default()
     }
 
     /// Whether a tenant can pay what its call needs more now, and may. Of who has no account nothing is asked.
@@ -149,14 +155,15 @@ impl State {
         let none = Terms::default();
         let terms = terms.unwrap_or(&none);
         self.give_free(former, call);
-        let more = more_by_payer(former, call);
-        for (payer, more) in more.iter().filter(|(_, more)| **more > Money(0)) {
+        self.admits_strangers(former, call)?;
+        let more = more_by_payer(Some(former), call);
+        for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
             if self.block_of(tenant, payer).is_some() {
                 return Err(Refusal::ExtensionBlocked((*payer).to_owned()));
             }
-            within(*more, self.purse_of(tenant, terms, payer))?;
+            within(more.reserved, self.purse_of(tenant, terms, payer))?;
         }
-        let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.0)));
+        let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.reserved.0)));
         if more > Money(0) {
             self.purses(tenant, terms).into_iter().try_for_each(|purse| within(more, purse))?;
         }
@@ -195,9 +202,8 @@ impl State {
     }
 
     /// Takes what an attempt has cost; forgets the price if there is no account that pays it.
-    pub(super) fn settle(&mut self, step: &mut Step<'_>, cdr: &mut Cdr) {
+    pub(super) fn settle(&mut self, step: &mut Step<'_>, cdr: &mut Cdr, initiator: Initiator) {
         self.settle_resale(step, cdr);
-        let is_extension = self.extension(cdr.tenant, &cdr.from.number).is_some();
         let Some((cost, account)) = cdr.cost.zip(self.accounts.get_mut(&cdr.tenant)) else {
             cdr.cost = None;
             return;
@@ -210,9 +216,9 @@ impl State {
         let add = |sum: &mut Money| *sum = Money(sum.0.saturating_add(cost.0));
         add(&mut account.day.spent);
         add(&mut account.month.spent);
-        if is_extension {
-            add(&mut account.callers.entry(cdr.from.number.clone()).or_default().spent);
-        }
+        let payer = account.caller_mut(&cdr.from.number, initiator, step.now);
+        add(&mut payer.spent);
+        add(&mut payer.hour.spent);
         self.note_outlay(cdr.tenant, cost);
         self.enter(step, cdr.tenant, of_call(cost, &cdr.id));
     }
@@ -250,18 +256,18 @@ fn left(limit: Option<Money>, spent: Option<Money>, reserved: Money) -> Money {
 }
 
 fn within(more: Money, (left, refusal): (Money, Refusal)) -> Result<(), Refusal> {
-    if more > left { Err(refusal) } else { Ok(()) }
+    if more > left.max(Money(0)) { Err(refusal) } else { Ok(()) }
 }
 
-/// What a call needs more than before, by who pays it. Who needs less is not in it, though what he gives back counts for the others.
-fn more_by_payer<'a>(former: &'a Call, call: &'a Call) -> BTreeMap<&'a str, Money> {
-    let mut more: BTreeMap<&str, Money> = BTreeMap::new();
-    let mut add = |payer: &'a str, amount: i64| {
-        let sum = more.entry(payer).or_default();
-        *sum = Money(sum.0.saturating_add(amount));
-    };
-    call.payments().for_each(|(payer, amount)| add(payer, amount.0));
-    former.payments().for_each(|(payer, amount)| add(payer, amount.0.saturating_neg()));
+/// What a call needs more than before, or less, by the number that pays it.
+pub(super) fn more_by_payer<'a>(former: Option<&'a Call>, call: &'a Call) -> BTreeMap<&'a str, Exposure> {
+    let mut more: BTreeMap<&str, Exposure> = BTreeMap::new();
+    for (call, sign) in [(Some(call), 1), (former, -1)] {
+        for (payer, one) in call.into_iter().flat_map(Call::payments) {
+            let sum = more.entry(payer).or_default();
+            *sum = sum.with(one, sign);
+        }
+    }
     more
 }
 

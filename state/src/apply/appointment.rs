@@ -158,7 +158,8 @@ impl State {
     /// Somebody has come into a room that calls others.
     pub(super) fn call_into(&mut self, step: &mut Step<'_>, call: &Call, room: &Room) {
         let who = self.who_is_served(call).number.clone();
-        let own = self.extension(call.tenant, &who).is_some().then(|| who.clone());
+        let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
+        let own = self.extension(call.tenant, payer).map(|_| payer.clone());
         for number in room.calls.iter().filter(|number| **number != who) {
             // An extension pays for each call. So a stranger has nobody called outside.
             let by = own.clone().unwrap_or_else(|| number.clone());
@@ -264,6 +265,7 @@ mod tests {
             flow: APPOINTMENT.into(),
             path: vec![crate::Step { id: "early".into(), kind }],
             recorded: 0,
+            payer: None,
         };
         Command::CreateCall { node_epoch, call: NewCall { program, ..call }, invite }
     }

@@ -56,7 +56,7 @@ impl State {
             self.hear_of_the_end(step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
             last = cdr.cause;
-            self.settle(step, &mut cdr);
+            self.settle(step, &mut cdr, call.initiator());
             step.effects.push(Effect::Cdr(Box::new(cdr)));
         }
         step.event(Some(call.tenant), EventKind::CallEnded(facts(&call), last));
@@ -85,7 +85,7 @@ impl State {
         }
         let cdr = refused_cdr(refused, step, tenant.currency.clone());
         if refused.cause == Cause::ClassNotAllowed {
-            self.watch(step, refused.tenant, &refused.from.number, None);
+            self.watch_barred(step, refused.tenant, &refused.from.number);
         }
         let facts = CallFacts {
             id: cdr.call,

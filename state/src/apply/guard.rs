@@ -1,7 +1,11 @@
 //! Extensions that do outside what a person hardly does, and a stolen password does: they are told, and then blocked.
 //!
-//! Who is blocked still reaches colleagues and help.
+//! A blocked extension still reaches colleagues and help. Calls that strangers set off have the same limits, counted apart:
+//! more of them are refused until their window is over, and nobody is blocked for them (decision 0044).
 
+use std::collections::BTreeSet;
+
+use super::account::more_by_payer;
 use super::{Effect, Step};
 use crate::bounds::*;
 use crate::event::EventKind;
@@ -12,10 +16,33 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::records::*;
 use crate::tables::State;
 
-const MINUTE_MS: u64 = 60_000;
 /// No day is longer than this, nor any month than 31 of them and an hour.
 const DAY_MS_MAX: u64 = 26 * 3_600_000;
 const MONTH_MS_MAX: u64 = 31 * 24 * 3_600_000 + 2 * 3_600_000;
+
+/// One figure of a number, and what a change adds to it.
+#[derive(Clone, Copy)]
+struct Gauge {
+    of: Suspicion,
+    before: i64,
+    more: i64,
+    limit: i64,
+}
+
+/// What a change of a call adds for one number that pays.
+struct Growth {
+    payer: String,
+    calls: u32,
+    /// Nobody of the tenant has called them before.
+    countries: BTreeSet<String>,
+    gauges: Vec<Gauge>,
+}
+
+impl Gauge {
+    fn after(self) -> i64 {
+        self.before.saturating_add(self.more)
+    }
+}
 
 impl State {
     /// Why an extension may call nobody outside.
@@ -23,60 +50,81 @@ impl State {
         self.accounts.get(&tenant)?.callers.get(number)?.blocked
     }
 
-    /// Counts the calls to outside that begin with a change.
+    /// Refuses a change by which strangers' calls would pass a limit.
+    pub(super) fn admits_strangers(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+        if call.initiator() == Initiator::Tenant {
+            return Ok(());
+        }
+        for Growth { payer, gauges, .. } in self.growth(Some(former), call) {
+            if let Some(passed) = gauges.iter().find(|gauge| gauge.after() > gauge.limit) {
+                return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.of.words())));
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts what a change adds, before the tables have it.
     pub(super) fn watch_calls(&mut self, step: &mut Step<'_>, call: &Call) {
-        let former = self.calls.get(&call.id);
-        let is_new = |attempt: &&Attempt| {
-            attempt.charge.is_some()
-                && former.is_none_or(|former| !former.attempts.contains_key(&attempt.number))
-        };
-        let begun: Vec<(String, String)> = (call.attempts.values().filter(is_new))
-            .map(|attempt| (call.payer(attempt).to_owned(), country(&attempt.to.number).to_owned()))
-            .collect();
-        for (caller, country) in begun {
-            self.watch(step, call.tenant, &caller, Some(country));
+        for Growth { payer, calls, countries, gauges } in self.growth(self.calls.get(&call.id), call) {
+            let Some(account) = self.accounts.get_mut(&call.tenant) else { return };
+            let known = account.caller_mut(&payer, call.initiator(), step.now);
+            known.calls = known.calls.saturating_add(calls);
+            known.countries = known.countries.saturating_add(count(countries.len()));
+            if call.initiator() == Initiator::Tenant {
+                gauges.into_iter().for_each(|gauge| judge(step, (call.tenant, &payer), known, gauge));
+            }
+            account.countries.extend(countries.into_iter().map(|country| (country, ())));
         }
     }
 
-    /// An extension called outside, or, without a country, tried to call whom it may not.
-    pub(super) fn watch(
-        &mut self,
-        step: &mut Step<'_>,
-        tenant: TenantId,
-        caller: &str,
-        country: Option<String>,
-    ) {
-        // A callflow leads many on.
-        let is_extension = self.extension(tenant, caller).is_some();
-        let guard = self.tenant(tenant).and_then(|config| Some(config.account.as_ref()?.guard));
-        let Some((guard, account)) = guard.zip(self.accounts.get_mut(&tenant)).filter(|_| is_extension)
-        else {
-            return;
+    /// An extension tried to call a number that it may not call.
+    pub(super) fn watch_barred(&mut self, step: &mut Step<'_>, tenant: TenantId, caller: &str) {
+        let pays = self.tenant(tenant).is_some_and(|config| config.account.is_some());
+        let is_watched = pays && self.extension(tenant, caller).is_some();
+        let Some(account) = self.accounts.get_mut(&tenant).filter(|_| is_watched) else { return };
+        let known = account.caller_mut(caller, Initiator::Tenant, step.now);
+        let (before, limit) = (known.barred.into(), BARRED_PER_MINUTE.into());
+        known.barred = known.barred.saturating_add(1);
+        judge(step, (tenant, caller), known, Gauge { of: Suspicion::BarredNumbers, before, more: 1, limit });
+    }
+
+    fn growth(&self, former: Option<&Call>, call: &Call) -> Vec<Growth> {
+        let guard = self.tenant(call.tenant).and_then(|config| Some(config.account.as_ref()?.guard));
+        let Some((guard, account)) = guard.zip(self.accounts.get(&call.tenant)) else { return Vec::new() };
+        // One that has ended when the log hears of it was refused, and rang nobody.
+        let is_begun = |attempt: &&Attempt| {
+            let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
+            is_new && attempt.charge.is_some() && attempt.end.is_none()
         };
-        let is_barred = country.is_none();
-        let is_new = country.is_some_and(|country| account.countries.insert(country, ()).is_none());
-        let known = account.callers.entry(caller.to_owned()).or_default();
-        if step.now.since_ms(known.since) >= MINUTE_MS {
-            (known.since, known.calls, known.barred) = (step.now, 0, 0);
-        }
-        known.calls = known.calls.saturating_add(u32::from(!is_barred));
-        known.barred = known.barred.saturating_add(u32::from(is_barred));
-        known.countries = known.countries.saturating_add(u32::from(is_new));
-        let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE);
-        let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES);
-        let grown = [
-            (!is_barred, known.calls, calls_max, Suspicion::ManyCalls),
-            (is_new, known.countries, countries_max, Suspicion::NewCountries),
-            (is_barred, known.barred, BARRED_PER_MINUTE, Suspicion::BarredNumbers),
-        ];
-        for (_, count, max, why) in grown.into_iter().filter(|(has_grown, ..)| *has_grown) {
-            if count >= max && known.blocked.is_none() {
-                known.blocked = Some(Block { since: step.now, why });
-                step.event(Some(tenant), EventKind::ExtensionBlocked(caller.to_owned(), why));
-            } else if count == max.div_ceil(2) {
-                step.event(Some(tenant), EventKind::ExtensionSuspected(caller.to_owned(), why));
-            }
-        }
+        let of_payer = |(payer, more): (&str, Exposure)| {
+            let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
+            let calls = count(begun.clone().count());
+            let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
+            let countries: BTreeSet<String> =
+                countries.filter(|one| !account.countries.contains_key(one)).collect();
+            let known = account.caller(payer, call.initiator(), self.time);
+            let up = self.exposure(call.tenant, payer, call.initiator());
+            let cost = known.hour.spent.0.saturating_add(up.reserved.0);
+            let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE).into();
+            let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES).into();
+            let figures = [
+                (Suspicion::ManyCalls, known.calls.into(), calls.into(), Some(calls_max)),
+                (
+                    Suspicion::NewCountries,
+                    known.countries.into(),
+                    count(countries.len()).into(),
+                    Some(countries_max),
+                ),
+                (Suspicion::CallsAtOnce, up.calls, more.calls, guard.calls_at_once.map(i64::from)),
+                (Suspicion::HighCost, cost, more.reserved.0, guard.cost_per_hour.map(|limit| limit.0)),
+            ];
+            let gauges = figures
+                .into_iter()
+                .filter_map(|(of, before, more, limit)| Some(Gauge { of, before, more, limit: limit? }));
+            let gauges: Vec<Gauge> = gauges.filter(|gauge| gauge.more > 0).collect();
+            (!gauges.is_empty()).then(|| Growth { payer: payer.to_owned(), calls, countries, gauges })
+        };
+        more_by_payer(former, call).into_iter().filter_map(of_payer).collect()
     }
 
     pub(super) fn lift_block(&mut self, step: &mut Step<'_>, tenant: TenantId, number: &str) -> Outcome {
@@ -103,6 +151,7 @@ impl State {
         for Periods { tenant, day_ends, month_ends, month_begins } in periods {
             let Some(account) = self.accounts.get_mut(tenant) else { continue };
             if account.day.ends <= now && account.day.ends > ClusterTime(0) {
+                account.led_on.clear();
                 account.callers = (account.callers.iter())
                     .filter(|(_, caller)| caller.blocked.is_some())
                     .map(|(number, caller)| {
@@ -122,6 +171,21 @@ impl State {
         }
         Ok(Reply::Done)
     }
+}
+
+/// Warns when a figure reaches half of its limit, and blocks when it reaches the limit.
+fn judge(step: &mut Step<'_>, (tenant, number): (TenantId, &str), known: &mut Caller, gauge: Gauge) {
+    let half = gauge.limit - gauge.limit / 2;
+    if gauge.after() >= gauge.limit && known.blocked.is_none() {
+        known.blocked = Some(Block { since: step.now, why: gauge.of });
+        step.event(Some(tenant), EventKind::ExtensionBlocked(number.to_owned(), gauge.of));
+    } else if gauge.before < half && gauge.after() >= half {
+        step.event(Some(tenant), EventKind::ExtensionSuspected(number.to_owned(), gauge.of));
+    }
+}
+
+fn count(items: usize) -> u32 {
+    u32::try_from(items).unwrap_or(u32::MAX)
 }
 
 impl Period {
@@ -231,5 +295,81 @@ mod tests {
         run_at(&mut state, 41_000, propose(1, 84, open(50_001, 90_000)));
         assert_eq!(state.accounts[&ACME].day.ends, ClusterTime(50_000));
         assert!(run(&mut state, propose(1, 85, open(41_000, 90_000))).outcomes[0].is_err());
+    }
+
+    fn guarded(guard: &str) -> State {
+        let mut state = paying("100.00");
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.account.as_mut().unwrap().guard = serde_json::from_str(guard).unwrap();
+        run(&mut state, propose(1, 70, configure(vec![crate::config::ConfigChange::tenant(config)])));
+        state
+    }
+
+    /// The events of the guard that a command brings; `None`: it is refused.
+    fn alerts(state: &mut State, at: u64, command: Command) -> Option<String> {
+        let applied = run_at(state, at, propose(1, state.position + 500, command));
+        let names = applied.events.iter().filter_map(|event| event.kind.name().strip_prefix("extension."));
+        applied.outcomes[0].is_ok().then(|| names.collect())
+    }
+
+    #[test]
+    fn calls_at_once_and_their_cost_warn_and_then_block() {
+        for (guard, why) in [
+            (r#"{"calls_at_once":4}"#, Suspicion::CallsAtOnce),
+            (r#"{"cost_per_hour":"0.40"}"#, Suspicion::HighCost),
+        ] {
+            let mut state = guarded(guard);
+            let unanswered = calls(&mut state, (0..8).map(|n| format!("+4930{n}")));
+            assert_eq!(unanswered, (vec![], 8), "calls that are over and cost nothing don't count");
+            let one = paid_attempt(&state, "+4930", 60);
+            let told: Vec<_> =
+                (1..=5).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
+            assert_eq!(told, ["", "suspected", "", "blocked"]);
+            assert_eq!(state.block_of(ACME, "101").map(|block| block.why), Some(why));
+        }
+    }
+
+    #[test]
+    fn cost_counts_for_an_hour_and_while_a_call_goes_on() {
+        for (later, expected) in [(20_000, ["suspected", "blocked"]), (3_700_000, ["", "suspected"])] {
+            let mut state = guarded(r#"{"cost_per_hour":"0.40"}"#);
+            let one = Attempt { answer: Some(ClusterTime(10_000)), ..paid_attempt(&state, "+4930", 60) };
+            alerts(&mut state, 10_000, create_paid(1, one.clone()));
+            alerts(&mut state, 15_000, end_call(1, CallChange::default()));
+            let change = CallChange { paid_s: [(1, 180)].into(), ..CallChange::default() };
+            let longer = Command::Checkpoint { call: CallId(3), epoch: CallEpoch(1), change };
+            assert_eq!(
+                [create_paid(3, one), longer].map(|one| alerts(&mut state, later, one).unwrap()),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn calls_that_strangers_set_off_are_refused_at_the_limit_and_block_nobody() {
+        for (guard, passes_later) in [
+            (r#"{"calls_per_minute":3}"#, true),
+            (r#"{"new_countries":3}"#, false),
+            (r#"{"calls_at_once":3}"#, false),
+            (r#"{"cost_per_hour":"0.30"}"#, false),
+        ] {
+            let mut state = guarded(guard);
+            let mut forwarded = |at, id: u64| {
+                let one =
+                    Attempt { by: Some(party("101")), ..paid_attempt(&state, &format!("+4{id}555"), 60) };
+                let mut create = create_paid(id, one);
+                let Command::CreateCall { call, .. } = &mut create else { unreachable!("it makes a call") };
+                (call.direction, call.from) = (CallDirection::Inbound, party("+33123"));
+                alerts(&mut state, at, create)
+            };
+            assert_eq!(
+                (3..=7).filter_map(|id| forwarded(10_000, id)).collect::<Vec<_>>(),
+                [""; 3],
+                "{guard}"
+            );
+            assert_eq!(forwarded(80_000, 8).is_some(), passes_later, "{guard}");
+            let own = create_paid(9, paid_attempt(&state, "+4930", 60));
+            assert_eq!(alerts(&mut state, 80_000, own).as_deref(), Some(""), "{guard}");
+        }
     }
 }

@@ -91,7 +91,8 @@ impl State {
             self.enter(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
         }
         self.accounts.entry(tenant).or_default().corrected = after.saturating_add(1);
-        let calls = corrections.len();
+        // A resold call has a correction at each level.
+        let calls = corrections.chunk_by(|one, next| one.cdr == next.cdr).count();
         step.effects.push(Effect::Audit(format!("rate {calls} calls of tenant {name} anew")));
         Ok(Reply::Done)
     }

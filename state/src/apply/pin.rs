@@ -64,7 +64,12 @@ mod tests {
 
     fn program(id: &str) -> Program {
         let kind = StepKind::Named(tandem_callflow::Stand::Dial(Default::default()));
-        Program { flow: "(guarded)".into(), path: vec![crate::Step { id: id.into(), kind }], recorded: 0 }
+        Program {
+            flow: "(guarded)".into(),
+            path: vec![crate::Step { id: id.into(), kind }],
+            recorded: 0,
+            payer: None,
+        }
     }
 
     fn asks(id: u128) -> Command {

@@ -3,7 +3,7 @@
 use super::{Effect, Step};
 use crate::bounds::{cut_party, invalid};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::records::Cdr;
+use crate::records::{Cdr, Initiator};
 use crate::tables::State;
 
 impl State {
@@ -25,7 +25,7 @@ impl State {
         let mut cdr = Cdr { from: cut_party(&cdr.from), to: cut_party(&cdr.to), ..cdr.clone() };
         // The call took place, and nobody has paid it here.
         if self.accounts.contains_key(&cdr.tenant) {
-            self.settle(step, &mut cdr);
+            self.settle(step, &mut cdr, Initiator::Tenant);
         }
         step.effects.push(Effect::Cdr(Box::new(cdr)));
         Ok(Reply::Done)

@@ -6,6 +6,7 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_record::Record;
 
+use super::Initiator;
 use crate::command::Principal;
 use crate::ids::*;
 use crate::money::Money;
@@ -46,6 +47,45 @@ pub struct Account {
     /// How often its calls were rated anew.
     #[n(11)]
     pub corrected: u64,
+    /// As `callers`, for calls that strangers set off, by the number that pays. None of these is ever blocked.
+    #[n(12)]
+    pub led_on: OrdMap<String, Caller>,
+}
+
+impl Account {
+    /// The counts of a number as they are then.
+    pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> Caller {
+        let all = if initiator == Initiator::Tenant { &self.callers } else { &self.led_on };
+        all.get(number).copied().unwrap_or_default().at(now)
+    }
+
+    /// The same, to count on.
+    pub(crate) fn caller_mut(&mut self, number: &str, initiator: Initiator, now: ClusterTime) -> &mut Caller {
+        let all = if initiator == Initiator::Tenant { &mut self.callers } else { &mut self.led_on };
+        let caller = all.entry(number.to_owned()).or_default();
+        *caller = caller.at(now);
+        caller
+    }
+}
+
+/// The paid calls that one number has up.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Exposure {
+    /// How many ring or talk.
+    pub calls: i64,
+    /// What is set aside for them.
+    pub reserved: Money,
+}
+
+impl Exposure {
+    /// With another one added (1) or taken away (-1).
+    pub(crate) fn with(self, other: Exposure, sign: i64) -> Exposure {
+        let sum = |own: i64, other: i64| own.saturating_add(other.saturating_mul(sign));
+        Exposure {
+            calls: sum(self.calls, other.calls),
+            reserved: Money(sum(self.reserved.0, other.reserved.0)),
+        }
+    }
 }
 
 /// What calls have cost all tenants together that pay the provider in one currency.
@@ -190,6 +230,22 @@ pub struct Caller {
     /// It calls nobody outside until somebody lifts this.
     #[n(6)]
     pub blocked: Option<Block>,
+    /// What its calls have cost in the hour that began with the first of them.
+    #[n(7)]
+    pub hour: Period,
+}
+
+impl Caller {
+    /// A minute or an hour that is over counts no more, and the next one begins.
+    fn at(mut self, now: ClusterTime) -> Caller {
+        if now.since_ms(self.since) >= 60_000 {
+            (self.since, self.calls, self.barred) = (now, 0, 0);
+        }
+        if self.hour.ends <= now {
+            self.hour = Period { ends: now.plus_ms(3_600_000), spent: Money(0) };
+        }
+        self
+    }
 }
 
 /// Since when an extension is blocked, and why.
@@ -216,6 +272,25 @@ pub enum Suspicion {
     /// Many calls in a minute to numbers that are not allowed.
     #[n(3)]
     BarredNumbers,
+    /// Many calls to outside at once.
+    #[n(4)]
+    CallsAtOnce,
+    /// Much money in an hour.
+    #[n(5)]
+    HighCost,
+}
+
+impl Suspicion {
+    /// For people.
+    pub fn words(self) -> &'static str {
+        match self {
+            Suspicion::ManyCalls => "many calls in a minute",
+            Suspicion::NewCountries => "many countries that nobody called before",
+            Suspicion::BarredNumbers => "many calls to numbers that it may not call",
+            Suspicion::CallsAtOnce => "many calls at once",
+            Suspicion::HighCost => "high cost in an hour",
+        }
+    }
 }
 
 /// A change of an account's balance as somebody asks for it.
@@ -257,6 +332,20 @@ pub enum EntryKind {
     /// An invoice took it.
     #[n(6)]
     Invoice,
+}
+
+impl EntryKind {
+    /// The provider's side of such an entry. One record holds both sides, so they can't differ.
+    pub fn contra_account(self) -> &'static str {
+        match self {
+            EntryKind::Opening => "opening_balances",
+            EntryKind::Call => "call_revenue",
+            EntryKind::TopUp => "payments",
+            EntryKind::Refund => "refunds",
+            EntryKind::Adjustment => "adjustments",
+            EntryKind::Invoice => "plan_revenue",
+        }
+    }
 }
 
 /// One change of an account's balance. None is ever changed: another one makes it good.

@@ -83,6 +83,9 @@ pub struct Program {
     /// So many recordings of the caller were finished in it.
     #[n(3, since = 2)]
     pub recorded: u32,
+    /// Pays for what the flow calls outside, if the caller was led into it. `None`: the call began there.
+    #[n(4, since = 2)]
+    pub payer: Option<Box<Party>>,
 }
 
 /// One step on the program's path.
@@ -281,10 +284,25 @@ impl Program {
     }
 }
 
+/// The side that sets a call off. The fraud guard counts the two apart, so that no stranger can have an extension blocked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Initiator {
+    /// A phone or a program of the tenant.
+    Tenant,
+    /// A caller from outside, who is led on or called back.
+    Stranger,
+}
+
 impl Call {
     /// The switch called somebody because it was his turn in a queue: nobody here made the call.
     pub(crate) fn is_callback(&self) -> bool {
         self.appointment.starts_with(Appointment::IN_QUEUE)
+    }
+
+    /// Whether the tenant's people set it off, or a stranger.
+    pub(crate) fn initiator(&self) -> Initiator {
+        let is_stranger = self.direction == CallDirection::Inbound || self.is_callback();
+        if is_stranger { Initiator::Stranger } else { Initiator::Tenant }
     }
 
     /// It is in a callflow: nobody has taken it yet.

@@ -78,6 +78,9 @@ pub struct Service {
     /// The last time that it was put behind the others.
     #[n(5)]
     pub demotion: Option<Demotion>,
+    /// Of its answers, how many came late enough to be a person's.
+    #[n(6)]
+    pub plausible: Share,
 }
 
 /// Of the latest cases, which ones were good.
@@ -115,15 +118,18 @@ pub struct Demotion {
     /// When it began.
     #[n(2)]
     pub since: ClusterTime,
-    /// From then on it is tried in its own place again.
+    /// From then on single calls probe it.
     #[n(3)]
     pub until: ClusterTime,
     /// How many there were before it in a row.
     #[n(4)]
     pub former: u32,
-    /// It took a call since.
+    /// It has passed its probes.
     #[n(5)]
     pub is_over: bool,
+    /// A probe is under way, and the next one waits until then.
+    #[n(6)]
+    pub next_probe: ClusterTime,
 }
 
 /// What a carrier lacks.
@@ -142,4 +148,20 @@ pub enum Shortcoming {
     /// The sound is worse than its trunk says.
     #[n(4)]
     PoorSound,
+    /// Most answers come sooner than its trunk says (false answer supervision).
+    #[n(5)]
+    FalseAnswers,
+}
+
+impl Shortcoming {
+    /// For people, behind the carrier's name.
+    pub fn words(self) -> &'static str {
+        match self {
+            Shortcoming::FewTaken => "takes few calls",
+            Shortcoming::FewAnswered => "has few answers",
+            Shortcoming::SlowToRing => "is slow to ring",
+            Shortcoming::PoorSound => "sounds bad",
+            Shortcoming::FalseAnswers => "answers sooner than people do",
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use tandem_record::Record;
 
-use super::{Attempt, Call, CallDirection};
+use super::{Attempt, Call, CallDirection, Exposure};
 use crate::ids::{ClusterTime, TenantId};
 use crate::money::{Money, Tariff};
 use crate::number_class::NumberClass;
@@ -165,10 +165,11 @@ impl Call {
     }
 
     /// What is set aside for each attempt, with the number of whoever pays it.
-    pub(crate) fn payments(&self) -> impl Iterator<Item = (&str, Money)> {
+    pub(crate) fn payments(&self) -> impl Iterator<Item = (&str, Exposure)> {
         self.attempts.values().filter_map(|attempt| {
             let charge = attempt.charge.as_ref()?;
-            Some((self.payer(attempt), attempt.set_aside(charge, charge.paid_s)))
+            let reserved = attempt.set_aside(charge, charge.paid_s);
+            Some((self.payer(attempt), Exposure { calls: attempt.end.is_none().into(), reserved }))
         })
     }
 

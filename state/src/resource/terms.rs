@@ -110,6 +110,15 @@ pub struct Guard {
     #[n(2)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_countries: Option<u32>,
+    /// Calls to outside that it has at once; not watched when left out.
+    #[n(3)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calls_at_once: Option<u32>,
+    /// What its calls cost in an hour, with all that is set aside for those that are up; not watched when left out.
+    #[n(4)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub cost_per_hour: Option<Money>,
 }
 
 fn usual() -> Vec<NumberClass> {
@@ -149,7 +158,10 @@ impl Terms {
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
             return unfit("has a spend limit below zero");
         }
-        if [self.guard.calls_per_minute, self.guard.new_countries].contains(&Some(0)) {
+        let Guard { calls_per_minute, new_countries, calls_at_once, cost_per_hour } = self.guard;
+        if [calls_per_minute, new_countries, calls_at_once].contains(&Some(0))
+            || cost_per_hour.is_some_and(|cost| cost <= Money(0))
+        {
             return unfit("has a guard that blocks who does nothing: to forbid calls to outside, allow none");
         }
         if self

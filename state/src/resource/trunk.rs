@@ -1,5 +1,9 @@
 //! Trunks: the provider's ways to carriers.
 
+mod proxy;
+
+pub use proxy::Proxy;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
@@ -35,8 +39,8 @@ pub struct Trunk {
     #[n(4)]
     #[schema(value_type = Vec<String>)]
     pub from: Vec<Network>,
-    /// What may be sent to it: numbers that begin so, such as `+44`. The trunk with the longest prefix is tried first, and of two as long
-    /// the cheaper one by its `rate_deck`, or else the one whose name comes first. None: it only brings calls.
+    /// What may be sent to it: numbers that begin so, such as `+44`. Of trunks with a `rate_deck` the cheapest is tried
+    /// first; else the one with the longest prefix, and then the one whose name comes first. None: it only brings calls.
     #[n(5)]
     pub prefixes: Vec<String>,
     /// Calls at once that it carries at most, both ways together; an emergency call counts and is never refused for it. The next trunk takes what is more.
@@ -94,8 +98,14 @@ pub struct Trunk {
     #[n(18, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub country: String,
+    /// Up to seven more places where it listens, each written as `proxy` is. They are tried in their order when that one fails.
+    #[n(19, since = 2)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub backup_proxies: Vec<String>,
 }
 
+/// Proxies of a trunk beside its first.
+const BACKUP_PROXIES_MAX: usize = 7;
 /// Codecs that a trunk names.
 const CODECS_MAX: usize = 16;
 /// Headers that a trunk adds.
@@ -148,6 +158,11 @@ pub struct Expected {
     #[n(3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mos_x100: Option<u16>,
+    /// Most answers come no sooner than this, such as `1s`: a carrier that answers before the callee does charges for ringing.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub answers_after: Option<Span>,
 }
 
 impl Expected {
@@ -178,24 +193,6 @@ pub struct Network {
     /// How many bits are the same.
     #[n(2)]
     pub bits: u8,
-}
-
-/// A proxy's address, read.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Proxy<'a> {
-    /// Name or address, without brackets.
-    pub host: &'a str,
-    /// If it is said.
-    pub port: Option<u16>,
-    /// If it is said.
-    pub transport: Option<Transport>,
-}
-
-impl Proxy<'_> {
-    /// The address, where it is one.
-    pub fn address(&self) -> Option<IpAddr> {
-        self.host.parse().ok()
-    }
 }
 
 impl Resource for Trunk {
@@ -230,7 +227,7 @@ impl Resource for Trunk {
         Figure {
             name: "demoted",
             what: "1 while it comes after all other trunks, because it did less than is expected.",
-            count: |state, _, name| state.demotion_of(name, state.time).is_some().into(),
+            count: |state, _, name| state.service(name).open_demotion().is_some().into(),
         },
     ];
     const IS_OF_PROVIDER: bool = true;
@@ -249,7 +246,11 @@ impl Resource for Trunk {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
             return Err(Unfit::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
-        self.proxy()?;
+        Proxy::read("proxy", &self.proxy)?;
+        if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
+            return Err(Unfit::new("backup_proxies", format!("are more than {BACKUP_PROXIES_MAX}")));
+        }
+        self.backup_proxies.iter().try_for_each(|one| Proxy::read("backup_proxies", one).map(drop))?;
         if let Some(wide) = self.from.iter().find(|network| network.is_wide()) {
             return Err(Unfit::new("from", format!("has {wide}: nobody's own network is as wide as that")));
         }
@@ -288,48 +289,11 @@ impl Resource for Trunk {
 }
 
 impl Trunk {
-    /// Where it listens.
-    pub fn proxy(&self) -> Result<Proxy<'_>, Unfit> {
-        let unfit = |why: &str| Unfit::new("proxy", why);
-        if self.proxy.is_empty() {
-            return Err(unfit("is missing"));
-        }
-        let secure = self.proxy.strip_prefix("sips:");
-        let text = secure.or_else(|| self.proxy.strip_prefix("sip:")).unwrap_or(&self.proxy);
-        let (place, parameters) = text.split_once(';').unwrap_or((text, ""));
-        let transport = match parameters.to_ascii_lowercase().as_str() {
-            "" | "transport=tcp" | "transport=tls" if secure.is_some() => Some(Transport::Tls),
-            "" => None,
-            "transport=udp" if secure.is_none() => Some(Transport::Udp),
-            "transport=tcp" => Some(Transport::Tcp),
-            "transport=tls" => Some(Transport::Tls),
-            _ if secure.is_some() => return Err(unfit("is sips:, which goes by TLS alone")),
-            _ => return Err(unfit("has a parameter that is none of transport=udp, tcp and tls")),
-        };
-        let (host, port) = match place.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            Some((host, rest)) => (host, rest.strip_prefix(':').or((!rest.is_empty()).then_some(rest))),
-            None => place.split_once(':').map_or((place, None), |(host, port)| (host, Some(port))),
-        };
-        let is_host = |b: u8| b.is_ascii_alphanumeric() || b"-._:".contains(&b);
-        let is_address = host.parse::<IpAddr>().is_ok();
-        // No top-level domain is a number: 127.0.0.900 is an address that went wrong.
-        let is_number = |label: &str| label.bytes().all(|b| b.is_ascii_digit());
-        let is_odd_address =
-            !is_address && host.rsplit('.').find(|label| !label.is_empty()).is_none_or(is_number);
-        if host.is_empty()
-            || host.len() > 253
-            || !host.bytes().all(is_host)
-            || (host.contains(':') && !is_address)
-            || is_odd_address
-        {
-            return Err(unfit("is not sip:HOST, sip:HOST:PORT or the like"));
-        }
-        let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
-        match port {
-            Some(None) => Err(unfit("has a port that is not 1 to 65535")),
-            Some(Some(port)) => Ok(Proxy { host, port: Some(port), transport }),
-            None => Ok(Proxy { host, port: None, transport }),
-        }
+    /// Where it listens, in the order in which that is tried.
+    pub fn proxies(&self) -> impl Iterator<Item = Proxy<'_>> {
+        std::iter::once(&self.proxy)
+            .chain(&self.backup_proxies)
+            .filter_map(|one| Proxy::read("proxy", one).ok())
     }
 
     /// Whether what is said of codecs, headers and numbers can be said.
@@ -371,7 +335,7 @@ impl Trunk {
         if self.hours.as_ref().is_some_and(|hours| hours.open.is_empty()) {
             return Err(Unfit::new("hours", "have no `open`"));
         }
-        match self.srtp && self.proxy()?.transport != Some(Transport::Tls) {
+        match self.srtp && self.proxies().any(|proxy| proxy.transport != Some(Transport::Tls)) {
             true => {
                 Err(Unfit::new("srtp", "needs a proxy with transport=tls: the keys stand in the messages"))
             }
@@ -492,7 +456,7 @@ mod tests {
             ("sips:carrier.example", "carrier.example", None, tls),
             ("carrier.example:5061;transport=tls", "carrier.example", Some(5061), tls),
         ] {
-            assert_eq!(trunk(written).proxy(), Ok(Proxy { host, port, transport }), "{written}");
+            assert_eq!(Proxy::read("proxy", written), Ok(Proxy { host, port, transport }), "{written}");
         }
         for odd in [
             "",
@@ -522,6 +486,7 @@ mod tests {
             (r#""headers":{"X A":"a"}"#, Some("headers")),
             (r#""codecs":["PCMA/8000"]"#, Some("codecs")),
             (r#""number_prefix":"00x""#, Some("number_prefix")),
+            (r#""backup_proxies":["b.example","c d"]"#, Some("backup_proxies")),
             (r#""weight":0"#, Some("weight")),
             (r#""hours":{}"#, Some("hours")),
         ] {

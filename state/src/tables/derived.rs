@@ -305,15 +305,13 @@ impl State {
                 self.usage.remove(&reseller);
             }
         }
-        for (payer, amount) in call.payments().filter(|(_, amount)| *amount != Money(0)) {
-            let more = |sum: Money| Money(sum.0.saturating_add(amount.0.saturating_mul(sign)));
+        for (payer, one) in call.payments().filter(|(_, one)| *one != Exposure::default()) {
             let usage = self.usage.entry(call.tenant).or_default();
-            usage.reserved = more(usage.reserved);
-            let row = (call.tenant, payer.to_owned());
-            let sum = more(self.set_aside.get(&row).copied().unwrap_or_default());
-            match sum {
-                Money(0) => drop(self.set_aside.remove(&row)),
-                sum => drop(self.set_aside.insert(row, sum)),
+            usage.reserved = Money(usage.reserved.0.saturating_add(one.reserved.0.saturating_mul(sign)));
+            let row = (call.tenant, payer.to_owned(), call.initiator());
+            let sum = self.set_aside.remove(&row).unwrap_or_default().with(one, sign);
+            if sum != Exposure::default() {
+                self.set_aside.insert(row, sum);
             }
         }
     }

@@ -260,7 +260,7 @@ pub(super) fn program() -> impl Strategy<Value = Program> {
     prop_oneof![Just(None), waits.prop_map(Some), meets.prop_map(Some)].prop_map(|stand| {
         let step = stand.map(|stand| Step { id: "support".into(), kind: StepKind::Named(stand) });
         let flow = if step.is_some() { "(queue)".to_owned() } else { String::new() };
-        Program { flow, path: step.into_iter().collect(), recorded: 0 }
+        Program { flow, path: step.into_iter().collect(), recorded: 0, payer: None }
     })
 }
 

@@ -164,6 +164,7 @@ fn create(id: u128, invite: Option<Invite>) -> Command {
             flow: String::new(),
             path: vec![Step { id: "dial".into(), kind: dial }],
             recorded: 0,
+            payer: None,
         },
         change: CallChange {
             legs: vec![leg(10 * id + 1, id)],
@@ -323,6 +324,12 @@ pub(crate) fn second_rules() -> Vec<Batch> {
         let change = CallChange { attempts: vec![asked], ..CallChange::default() };
         Command::CreateCall { node_epoch, call: NewCall { owner: NodeId(2), change, ..call }, invite }
     };
+    let probe = |number| {
+        let carriers = vec![Carried { trunk: "carrier-a".into(), rang_ms: Some(900), refused: None }];
+        Attempt { number, start: ClusterTime(160_000), carriers, ..attempt(None, None) }
+    };
+    let change = CallChange { attempts: (2..=4).map(probe).collect(), ..CallChange::default() };
+    let probed = Command::EndCall { call: CallId(702), epoch: CallEpoch(1), change };
     let agents = vec![QueueAgent { extension: "101".into(), tier: 1, ..QueueAgent::default() }];
     let queue = Queue { name: "support".into(), agents, places: Some(5), ..Queue::default() };
     let queue = Command::Configure { changes: vec![ConfigChange::put("acme", queue)] };
@@ -333,7 +340,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     };
     let stand = tandem_callflow::Stand::Wait(QueueStand::after("support", 1));
     let step = Step { id: "support".into(), kind: StepKind::Named(stand) };
-    call.program = Program { flow: "(queue)".into(), path: vec![step], recorded: 0 };
+    call.program = Program { flow: "(queue)".into(), path: vec![step], recorded: 0, payer: None };
     let waits = Command::CreateCall { node_epoch, call, invite };
     let moderators = vec!["101".into()];
     let room = Room { name: "board".into(), pin: "4711".into(), moderators, ..Room::default() };
@@ -343,7 +350,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     };
     let stand = tandem_callflow::Stand::Meet(RoomStand::within("board", true));
     let step = Step { id: "board".into(), kind: StepKind::Named(stand) };
-    call.program = Program { flow: "(room)".into(), path: vec![step], recorded: 0 };
+    call.program = Program { flow: "(room)".into(), path: vec![step], recorded: 0, payer: None };
     let meets = Command::CreateCall { node_epoch, call, invite };
     let recording = Recording {
         id: Recording::id_of(ClusterTime(9_000), CallId(704), CallEpoch(1), 0),
@@ -366,7 +373,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
         id: "dial".into(),
         kind: StepKind::Dial { number: "102".into(), ring_until: ClusterTime(0) },
     }];
-    let program = Some(Program { flow: String::new(), path, recorded: 0 });
+    let program = Some(Program { flow: String::new(), path, recorded: 0, payer: None });
     let change =
         CallChange { phase: Some(CallPhase::Answered), legs, bridge, program, ..CallChange::default() };
     let talks = Command::Checkpoint { call: CallId(704), epoch: CallEpoch(1), change };
@@ -374,7 +381,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     let observed = Some(Observed { call: 704, leg: 71 });
     let stand = tandem_callflow::Stand::Supervise(SuperviseStand { observed, joins: Joins::Whispers });
     let path = vec![Step { id: "101".into(), kind: StepKind::Named(stand) }];
-    let program = Some(Program { flow: "(supervise)".into(), path, recorded: 0 });
+    let program = Some(Program { flow: "(supervise)".into(), path, recorded: 0, payer: None });
     let change = CallChange { program, ..CallChange::default() };
     let hears = Command::Checkpoint { call: CallId(703), epoch: CallEpoch(1), change };
     let change = RoomChange::Lock { by: Some(CallId(704)), on: true };
@@ -415,6 +422,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
         at(163_000, vec![ask(2, 41, room), ask(2, 42, meets), ask(2, 43, lock)]),
         at(164_000, vec![ask(2, 44, recording), ask(2, 45, talks), ask(2, 46, tape), ask(2, 47, hears)]),
         at(165_000, vec![ask(2, 48, early), ask(2, 49, Command::Tick)]),
+        at(166_000, vec![ask(2, 50, probed)]),
     ]
 }
 

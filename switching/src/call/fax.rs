@@ -54,9 +54,6 @@ impl Call {
     pub(super) fn offer_switchover(&mut self, now: Now) {
         let leg = &mut self.caller;
         let Some(running) = self.running.as_mut().filter(|running| running.is_heard) else { return };
-        if running.faxing.is_none() && leg.switchover.as_ref().is_some_and(|wanted| wanted.line.is_fax()) {
-            leg.withdraw_switchover();
-        }
         if leg.stage != Stage::Confirmed || leg.refresh != Refresh::Done {
             return;
         }
@@ -138,6 +135,13 @@ impl Leg {
             None => self.media.version += 1,
         }
         is_accepted
+    }
+
+    /// The fax is over before its offer was sent.
+    pub(super) fn withdraw_t38(&mut self) {
+        if self.switchover.as_ref().is_some_and(|wanted| wanted.line.is_fax()) {
+            self.withdraw_switchover();
+        }
     }
 
     /// A change that waits for its turn is not needed any more.

@@ -12,7 +12,7 @@ use tandem_callflow::{
     Wait,
 };
 use tandem_state::config::{Callflow, Extension, Pbx, VOICEMAIL};
-use tandem_state::{self as state, APPOINTMENT, ASKS_PIN, State, StepKind, TenantId};
+use tandem_state::{self as state, APPOINTMENT, ASKS_PIN, Party, State, StepKind, TenantId};
 
 use crate::machine::Now;
 
@@ -25,6 +25,8 @@ pub struct Place {
     zone: String,
     /// Recordings that were finished on the way here.
     pub(super) recorded: u32,
+    /// See [`state::Program::payer`].
+    pub(super) payer: Option<Party>,
 }
 
 /// No tenant's flow can have this name. Its step is called by the number that it rings.
@@ -63,7 +65,7 @@ impl Place {
     /// At the start of a tenant's, with the tenant's time zone.
     pub fn first(flow: Arc<Callflow>, zone: &str) -> Option<Place> {
         let progress = Progress::at(&flow.steps, &flow.start, None)?;
-        Some(Place { flow, progress, zone: zone.to_owned(), recorded: 0 })
+        Some(Place { flow, progress, zone: zone.to_owned(), recorded: 0, payer: None })
     }
 
     /// A flow that only rings this number: somebody is put through to it.
@@ -197,6 +199,26 @@ impl Place {
             StepKind::Dial { .. } => None,
         });
         Place { progress: step.unwrap_or(self.progress), recorded: program.recorded, ..self }
+    }
+
+    /// The same place, on this bill.
+    pub(crate) fn paid_by(self, payer: Option<&Party>) -> Place {
+        Place { payer: payer.map(state::bounds::cut_party), ..self }
+    }
+
+    /// The number to which an extension forwards this call before any of its phones rings.
+    pub(crate) fn forwards_to<'a>(&self, extension: &'a Extension, is_reached: bool) -> Option<&'a str> {
+        let forward = extension.forward.as_deref().filter(|_| self.flow.name == DIVERTED)?;
+        match self.flow.start.split_once('/')?.0 {
+            "always" => Some(&forward.always),
+            "busy" => Some(&forward.busy),
+            _ => (!is_reached).then_some(&forward.unreachable),
+        }
+    }
+
+    /// The callee has said where his calls go, so he pays for that.
+    pub(crate) fn is_callees(&self) -> bool {
+        [DIVERTED, PBX].contains(&self.flow.name.as_str())
     }
 
     /// A flow in which a caller waits in this queue.

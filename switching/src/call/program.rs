@@ -153,10 +153,15 @@ impl Running {
 
     /// As the log has it.
     pub(super) fn record(&self) -> state::Program {
-        let Place { flow, progress, .. } = &self.place;
+        let Place { flow, progress, payer, .. } = &self.place;
         let kind = state::StepKind::Named(progress.stand().clone());
         let step = state::Step { id: progress.step().to_owned(), kind };
-        state::Program { flow: flow.name.clone(), path: vec![step], recorded: self.recorded }
+        state::Program {
+            flow: flow.name.clone(),
+            path: vec![step],
+            recorded: self.recorded,
+            payer: payer.clone().map(Box::new),
+        }
     }
 
     fn turn_to_next_message(&mut self) {
@@ -308,6 +313,9 @@ impl Call {
             Wish::Note => running.is_news = true,
             Wish::Enter { .. } => {
                 (running.wake_ms, running.seat, running.faxing, running.is_news) = (None, None, None, true);
+                // A phone that sent the call elsewhere does not pay for the next step.
+                running.redirected.0 = None;
+                self.caller.withdraw_t38();
             }
             // Something else came of these.
             Wish::Ask(..) | Wish::Say(_) | Wish::Keep(..) => {}

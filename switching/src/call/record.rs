@@ -212,7 +212,12 @@ impl Call {
         }
         let ring_until = self.start.plus_ms(self.settings.ring_ms);
         let dial = StepKind::Dial { number: self.to.number.clone(), ring_until };
-        Program { flow: String::new(), path: vec![Step { id: "dial".into(), kind: dial }], recorded: 0 }
+        Program {
+            flow: String::new(),
+            path: vec![Step { id: "dial".into(), kind: dial }],
+            recorded: 0,
+            payer: None,
+        }
     }
 
     fn leg_record(&self, leg: &Leg) -> LegRecord {

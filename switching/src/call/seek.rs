@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use tandem_callflow::Event;
 use tandem_media::plan::EndId;
 use tandem_state::bounds::ATTEMPTS_MAX;
-use tandem_state::{Attempt, AttemptEnd, CallId, Cause, LegDirection, LegId, Party};
+use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
 
 use super::asked::Asked;
 use super::leg::{Leg, Stage};
@@ -83,14 +83,17 @@ impl Call {
         self.put(Chore::Seek(Box::new(Wanted { from, first, to, is_proved, instead_of, ends })));
     }
 
-    /// Who leads the caller on, and pays for it where that leads to outside: a flow by the number that leads to it. A successor knows it by what was tried before.
+    /// The party that leads the caller on. Its rights and limits count where that leads to outside (decision 0044).
     fn payer(&self) -> Option<Party> {
         let redirected = self.running.as_ref().and_then(|running| running.redirected.0.clone());
         let transferred = || self.transfer.as_ref().map(|transfer| transfer.party.clone());
-        let of_tenant = || self.running.as_deref().filter(|running| !running.place.is_put_through());
-        // A number that the switch called leads to no flow.
-        let is_called = self.caller.direction == LegDirection::Out;
-        let by_flow = || of_tenant().map(|_| if is_called { self.from.clone() } else { self.to.clone() });
+        let by_flow = || {
+            let place = &self.running.as_deref()?.place;
+            let is_callees = place.is_callees() || self.direction == CallDirection::Inbound;
+            let first = if is_callees { &self.to } else { &self.from };
+            (!place.is_put_through()).then(|| place.payer.as_ref().unwrap_or(first).clone())
+        };
+        // A successor knows it by what was tried before.
         let before = || self.tries.iter().rev().find_map(|attempt| attempt.by.clone());
         redirected.or_else(transferred).or_else(by_flow).or_else(before)
     }
@@ -167,6 +170,8 @@ impl Call {
         if !self.running.as_mut().is_some_and(|running| running.may_be_led_on(now)) {
             return self.finish(now, Cause::Unreachable);
         }
+        let payer = if place.is_callees() { Some(to.clone()) } else { self.payer() };
+        let place = place.paid_by(payer.as_ref());
         self.leave_dial(now, None, Cause::AnsweredElsewhere);
         self.end_tries(now, Cause::AnsweredElsewhere);
         if let Some(transfer) = &self.transfer {
@@ -201,7 +206,7 @@ impl Call {
         }
         self.transferred(now);
         if let Some(running) = &mut self.running {
-            (running.place, running.is_news) = (place, true);
+            (running.place, running.redirected.0, running.is_news) = (place, None, true);
         }
         self.run(now, Event::Began);
     }

@@ -1,5 +1,7 @@
 //! The switch registers at a carrier that wants that, as a phone does here (RFC 3261 section 10). One node does it at a time.
 
+use std::net::SocketAddr;
+
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::digest::{Algorithm, ClientAnswer, ServerChallenge, ha1_md5, ha1_sha256};
 use tandem_sip::header::Header;
@@ -24,6 +26,8 @@ pub struct SignUp {
     challenge: Option<(String, bool)>,
     /// Proofs that were given since the last answer that was none.
     proofs: u32,
+    /// Addresses that were asked and said nothing, or 5xx; the latest last. Others come before them.
+    in_vain: Vec<SocketAddr>,
 }
 
 /// What a carrier says.
@@ -43,7 +47,13 @@ const EXPIRES_S: u64 = 300;
 impl SignUp {
     /// The first one of a node.
     pub fn begin(known: &Known<'_>) -> SignUp {
-        SignUp { dialog: DialogId::from(known.draw_leg()), cseq: 0, challenge: None, proofs: 0 }
+        SignUp {
+            dialog: DialogId::from(known.draw_leg()),
+            cseq: 0,
+            challenge: None,
+            proofs: 0,
+            in_vain: Vec::new(),
+        }
     }
 
     /// The next REGISTER; `is_end`: calls come here no more.
@@ -54,11 +64,13 @@ impl SignUp {
         is_end: bool,
         product: &str,
     ) -> Option<(Message, Flow)> {
-        let (proxy, auth) = (trunk.proxy().ok()?, trunk.auth.as_ref()?);
-        let host = if proxy.host.contains(':') { format!("[{}]", proxy.host) } else { proxy.host.to_owned() };
-        let mut ways = hops(known, &proxy);
-        ways.sort_by_key(|hop| known.around.is_avoided(hop.address));
-        let flow = ways.into_iter().find_map(|hop| flow(known, hop, proxy.host))?;
+        let (auth, mut ways) = (trunk.auth.as_ref()?, hops(known, trunk));
+        let failed = |address| self.in_vain.iter().position(|one| *one == address);
+        ways.sort_by_key(|(_, hop)| (failed(hop.address), known.around.is_avoided(hop.address)));
+        let (host, flow) =
+            ways.iter().find_map(|(proxy, hop)| Some((proxy.uri_host(), flow(known, *hop, proxy.host)?)))?;
+        self.in_vain.retain(|one| *one != flow.remote && ways.iter().any(|(_, hop)| hop.address == *one));
+        self.in_vain.push(flow.remote);
         let (sent_by, uri, user) =
             (routing::sent_by(known.view, &flow), format!("sip:{host}"), &auth.username);
         self.cseq += 1;
@@ -101,6 +113,9 @@ impl SignUp {
         let status = answer.status().filter(|status| *status >= 200)?;
         if answer.cseq().number != self.cseq {
             return None;
+        }
+        if status < 500 {
+            self.in_vain.pop();
         }
         let by_proxy = status == 407;
         let asked = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };

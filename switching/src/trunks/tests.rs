@@ -2,7 +2,7 @@ use super::*;
 use crate::fixture::{self, Node};
 use crate::joined;
 use tandem_state::Command;
-use tandem_state::config::{AnyResource, ConfigChange, DialRules, Extension, Tenant};
+use tandem_state::config::{AnyResource, ConfigChange, DialRules, Extension, RateDeck, Tenant};
 
 fn trunk(name: &str, port: u16, prefixes: &[&str], from: &str) -> ConfigChange {
     let proxy = format!("sip:carrier.example:{port}");
@@ -208,4 +208,62 @@ fn a_price_is_that_of_the_carrier_with_a_markup_unless_the_deck_has_its_own() {
         line.charge.as_ref().unwrap().tariff.per_minute.to_string()
     };
     assert_eq!(["004989123", "004930123999", "0041123456"].map(price), ["0.025", "0.03", "1.00"]);
+}
+
+/// A tenant who pays 0.10 for each minute and 0.05 for the connection, and these rates of `london` and `world`.
+fn priced(rates: [&str; 2]) -> State {
+    let mut state = state();
+    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    let deck = |name: &str, rate: &str| {
+        let text = format!(r#"{{"name":"{name}","currency":"USD","rates":[{{"prefix":"+4",{rate}}}]}}"#);
+        ConfigChange::put("", serde_json::from_str::<RateDeck>(&text).unwrap())
+    };
+    let account = serde_json::from_str(r#"{"balance": "5.00", "rate_deck": "retail"}"#).unwrap();
+    let acme = Tenant { currency: "USD".into(), account, ..state.tenant(TenantId(1)).unwrap().clone() };
+    let mut changes =
+        vec![deck("retail", r#""per_minute":"0.10","connect":"0.05""#), ConfigChange::tenant(acme)];
+    for (trunk, rate) in state.all_of::<Trunk>(TenantId::PROVIDER).zip(rates) {
+        changes.push(deck(&trunk.name, rate));
+        changes.push(ConfigChange::put("", Trunk { rate_deck: trunk.name.clone(), ..trunk.clone() }));
+    }
+    fixture::apply(&mut state, 2_000, Command::Configure { changes });
+    state
+}
+
+#[test]
+fn the_cheapest_carrier_comes_first_though_another_one_is_named_for_a_longer_prefix() {
+    let route = placed(&priced([r#""per_minute":"0.02""#, r#""per_minute":"0.01""#]), "02071234567").unwrap();
+    assert_eq!(route.targets[0].line.as_ref().unwrap().trunk, "world");
+}
+
+#[test]
+fn a_carrier_by_which_a_short_or_a_long_call_is_a_loss_is_not_tried() {
+    let state = priced([r#""per_minute":"0.01","connect":"0.25""#, r#""per_minute":"0.11""#]);
+    assert_eq!(placed(&state, "02071234567").unwrap_err(), Cause::BelowCost);
+}
+
+#[test]
+fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
+    let mut state = state();
+    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    let text = r#"{"name":"world","proxy":"192.0.2.7","backup_proxies":["192.0.2.8:5070"],"prefixes":["+"],
+        "auth":{"username":"u","password":"topsecret","register":true}}"#;
+    let trunk: Trunk = serde_json::from_str(text).unwrap();
+    fixture::apply(
+        &mut state,
+        2_000,
+        Command::Configure { changes: vec![ConfigChange::put("", trunk.clone())] },
+    );
+    let first = placed(&state, "+33123").unwrap().targets.remove(0);
+    assert_eq!(
+        [&first.contact, &first.next[0].contact],
+        ["sip:+33123@192.0.2.7", "sip:+33123@192.0.2.8:5070"]
+    );
+    let node = Node::default();
+    let known = node.known(&state, 3_000);
+    assert_eq!(pings(&known, &trunk, "Tandem").len(), 2);
+    let mut sign_up = SignUp::begin(&known);
+    let unanswered =
+        [(); 3].map(|()| sign_up.request(&known, &trunk, false, "Tandem").unwrap().1.remote.port());
+    assert_eq!(unanswered, [5060, 5070, 5060]);
 }

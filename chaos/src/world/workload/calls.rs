@@ -62,7 +62,7 @@ fn new_call(view: View<'_>, random: &mut Random) -> Command {
         from,
         to,
         start: view.now,
-        program: Program { flow: String::new(), path: Vec::new(), recorded: 0 },
+        program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
         change,
     };
     Command::CreateCall { node_epoch: view.epoch(), call, invite: None }

@@ -7,6 +7,9 @@ use crate::records::*;
 
 pub(super) fn program(program: &Program) -> Result<(), Refusal> {
     at_most("program.flow", &program.flow, SHOWN_NAME_MAX)?;
+    if program.payer.as_deref().is_some_and(|payer| cut_party(payer) != *payer) {
+        return Err(invalid("program.payer", "is longer than a party may be"));
+    }
     if program.path.len() > STEPS_MAX {
         return Err(invalid("program.path", format!("has more than {STEPS_MAX} steps")));
     }

@@ -307,7 +307,8 @@ fn who_meet_in_a_room_stay_together() {
         };
         let stand = tandem_callflow::Stand::Meet(tandem_callflow::RoomStand::within("board", false));
         let path = vec![Step { id: "board".into(), kind: StepKind::Named(stand) }];
-        let call = NewCall { program: Program { flow: "(room)".into(), path, recorded: 0 }, ..call };
+        let call =
+            NewCall { program: Program { flow: "(room)".into(), path, recorded: 0, payer: None }, ..call };
         run(&mut state, propose(1, 200 + 2 * id, Command::CreateCall { node_epoch, call, invite }));
         let own = leg(u128::from(id) + 1000, u128::from(id));
         let change = CallChange {

@@ -32,12 +32,17 @@ fn served(queue: Queue) -> State {
 
 fn waits(in_vain: u32) -> Program {
     let kind = StepKind::Named(Stand::Wait(QueueStand::after("support", in_vain)));
-    Program { flow: "(queue)".into(), path: vec![Step { id: "support".into(), kind }], recorded: 0 }
+    Program {
+        flow: "(queue)".into(),
+        path: vec![Step { id: "support".into(), kind }],
+        recorded: 0,
+        payer: None,
+    }
 }
 
 fn dials() -> Program {
     let kind = StepKind::Dial { number: "102".into(), ring_until: ClusterTime(0) };
-    Program { flow: String::new(), path: vec![Step { id: "dial".into(), kind }], recorded: 0 }
+    Program { flow: String::new(), path: vec![Step { id: "dial".into(), kind }], recorded: 0, payer: None }
 }
 
 /// A caller from outside who comes into the queue.
@@ -210,8 +215,12 @@ fn called_back(id: u64, appointment: &str, program: Program) -> Vec<Command> {
         unreachable!()
     };
     let kind = StepKind::Named(Stand::Dial(Default::default()));
-    let summons =
-        Program { flow: APPOINTMENT.into(), path: vec![Step { id: appointment.into(), kind }], recorded: 0 };
+    let summons = Program {
+        flow: APPOINTMENT.into(),
+        path: vec![Step { id: appointment.into(), kind }],
+        recorded: 0,
+        payer: None,
+    };
     let call = NewCall { direction: CallDirection::Outbound, program: summons, ..call };
     let change =
         CallChange { program: Some(program), phase: Some(CallPhase::Answered), ..CallChange::default() };
@@ -228,7 +237,7 @@ fn who_hangs_up_and_wants_to_be_called_back_keeps_his_place() {
     let leaves = |id| {
         let stand = QueueStand::called_back("support");
         let path = vec![Step { id: "support".into(), kind: StepKind::Named(Stand::Wait(stand)) }];
-        let program = Some(Program { flow: "(queue)".into(), path, recorded: 0 });
+        let program = Some(Program { flow: "(queue)".into(), path, recorded: 0, payer: None });
         checkpoint(id, CallChange { program, ..CallChange::default() })
     };
     assert_eq!(run.at(3_000, leaves(12)), ["12 callback"]);
@@ -264,7 +273,7 @@ fn who_does_not_answer_is_called_again_and_then_no_more() {
     run.at(2_000, caller(11));
     let stand = QueueStand::called_back("support");
     let path = vec![Step { id: "support".into(), kind: StepKind::Named(Stand::Wait(stand)) }];
-    let program = Some(Program { flow: "(queue)".into(), path, recorded: 0 });
+    let program = Some(Program { flow: "(queue)".into(), path, recorded: 0, payer: None });
     run.at(2_100, checkpoint(11, CallChange { program, ..CallChange::default() }));
     run.at(2_200, end_call(11, CallChange::default()));
     let id = Appointment::id_in_queue("support", 1);

@@ -7,7 +7,7 @@ use crate::*;
 
 fn meets(moderates: bool) -> Program {
     let kind = StepKind::Named(Stand::Meet(RoomStand::within("board", moderates)));
-    Program { flow: "(room)".into(), path: vec![Step { id: "board".into(), kind }], recorded: 0 }
+    Program { flow: "(room)".into(), path: vec![Step { id: "board".into(), kind }], recorded: 0, payer: None }
 }
 
 /// Somebody who comes into the room at this node.

@@ -104,7 +104,7 @@ fn created(bench: &mut Bench, call: &crate::reception::NewCall) -> Fate {
         from: call.user.party.clone(),
         to: call.route.to.clone(),
         start,
-        program: Program { flow: String::new(), path: vec![], recorded: 0 },
+        program: Program { flow: String::new(), path: vec![], recorded: 0, payer: None },
         change: CallChange { attempts: vec![attempt], ..CallChange::default() },
     };
     let create = Command::CreateCall { node_epoch: NodeEpoch(1), call: asked, invite: None };

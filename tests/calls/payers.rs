@@ -1,0 +1,107 @@
+//! Each way to outside is on somebody's bill, and his limits count there: callflows, rooms, forwards and transfers.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::demo::Demo;
+use crate::support::phone::Phone;
+use crate::support::{SOON, eventually};
+use serde_json::{Value, json};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::time::Duration;
+
+const NET: u8 = 157;
+const MOBILE: &str = "+4917012345678";
+
+fn await_cdr(demo: &Demo, fits: impl Fn(&Value) -> bool) -> Value {
+    eventually(SOON, "its record", || demo.items(2, "/v1/cdrs").into_iter().find(&fits))
+}
+
+/// Each extension can pay one call a day. 600 calls outside at once, 601 after a key, and the room 800 when it opens.
+fn demo(carrier: SocketAddrV4) -> Demo {
+    let demo = Demo::start(NET);
+    let out = json!({"transfer": {"to": MOBILE}});
+    let menu = json!({"menu": {"prompt": "enter-pin", "timeout": "30s"}, "then": {"1": "out"}});
+    let config = json!({
+        "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+4", "per_minute": "0.10", "increments": "60/60"}]}],
+        "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
+        "tenants": [{
+            "name": "acme",
+            "account": {"balance": "9.00", "rate_deck": "retail", "spend_limits": {"extension_daily": "0.10"}},
+            "flows": [{"name": "out", "start": "out", "steps": {"out": out}},
+                      {"name": "asks", "start": "menu", "steps": {"menu": menu, "out": out}}],
+            "rooms": [{"name": "alarm", "calls": ["+4930555"]}],
+            "numbers": [{"number": "600", "to": {"flow": "out"}}, {"number": "601", "to": {"flow": "asks"}},
+                        {"number": "800", "to": {"room": "alarm"}}],
+        }],
+    });
+    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    assert_eq!(code, 200, "{text}");
+    demo
+}
+
+#[test]
+fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
+    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, 91), 5060);
+    let demo = demo(carrier);
+    let [mut ann, mut ben] =
+        ["101", "102"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
+    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
+
+    let mut out = ann.call("600");
+    let mut inc = outside.rings();
+    outside.answer(&mut inc, 200, "OK");
+    ann.expect(&mut out, 200);
+    ann.hang_up(&mut out);
+    outside.ended(&inc);
+    let paid = await_cdr(&demo, |cdr| cdr["cost"] == "0.10");
+    assert_eq!(
+        [&paid["from"], &paid["tariff"]["rate_deck"], &paid["tariff"]["prefix"]],
+        ["101", "retail", "+4"]
+    );
+    let mut again = ann.call("600");
+    ann.expect(&mut again, 402);
+
+    // Her forward is on her bill, and `explain` says what her callers hear.
+    for (to, status) in [(MOBILE, 402), ("+449098790123", 403)] {
+        let reach = json!({"forward": {"always": to}}).to_string();
+        assert_eq!(
+            demo.ask(1, "PUT", "/v1/tenants/acme/reach/101", &reach).expect("the node answers").0,
+            200
+        );
+        let said = demo.json(1, &["explain", "call", "--tenant", "acme", "--from", "102", "--to", "101"]);
+        assert_eq!(said["decision"]["sip"], status, "{said}");
+        let mut forwarded = ben.call("101");
+        ben.expect(&mut forwarded, status);
+    }
+
+    // Ben has money left, and she puts him through.
+    let mut put_through = |ben: &mut Phone, number: &str| {
+        let mut out = ann.call("102");
+        let mut inc = ben.rings();
+        ben.answer(&mut inc, 200, "OK");
+        ann.expect(&mut out, 200);
+        ann.refer(&mut out, &format!("<sip:{number}@acme.example>"));
+        ann.is_notified("SIP/2.0 200 ");
+        ann.ended(&out);
+        inc
+    };
+    let mut in_room = put_through(&mut ben, "800");
+    let refused = await_cdr(&demo, |cdr| cdr["to"] == "+4930555");
+    assert_eq!([&refused["from"], &refused["cause"]], ["101", "spend_limit"]);
+    ben.hang_up(&mut in_room);
+
+    // The next node knows whose bill it is.
+    let mut in_menu = put_through(&mut ben, "601");
+    let is_alone = |call: &Value| call["legs"].as_array().is_some_and(|legs| legs.len() == 1);
+    let call = eventually(SOON, "the transfer in the log", || {
+        Some(demo.items(2, "/v1/calls")).filter(|calls| calls.len() == 1)?.into_iter().find(is_alone)
+    });
+    demo.kill(1);
+    ben.turn_to(demo.sip(2));
+    let told = ben.is_told(&in_menu);
+    in_menu.leg.refresh(&told);
+    ben.press(&mut in_menu, '1');
+    ben.ended(&in_menu);
+    let refused = await_cdr(&demo, |cdr| cdr["call"] == call["id"] && cdr["to"] == MOBILE);
+    assert_eq!([&refused["from"], &refused["cause"]], ["101", "spend_limit"]);
+    assert!(!outside.hears("INVITE", Duration::from_millis(100)));
+}
