@@ -268,6 +268,10 @@ pub fn seek(
     let caller =
         Caller { own: Some(from), first: first.as_ref(), is_proved: *is_proved, ..Caller::default() };
     let may_call = |number: &str| made < limit || known.view.is_emergency(tenant, number);
+    // These codes act for the caller, so nobody else may send him there.
+    let is_own_wish = first.as_ref().is_some_and(|caller| caller.number == from.number);
+    let is_forced =
+        |number: &str| !is_own_wish && matches!(codes::read(number), Some(Code::Set(_) | Code::Sit(_)));
     let sought = flow.as_ref().unwrap_or(to).iter().map(|number| {
         let number = codes::speed_dial(known.view, tenant, &from.number, number).unwrap_or(number);
         let nobody = || Party { number: number.to_owned(), name: String::new() };
@@ -280,6 +284,10 @@ pub fn seek(
                 let unwilling = unwilling(known.view, tenant, extension, &caller.number);
                 cause = unwilling.unwrap_or(cause);
                 (to, if unwilling.is_some() { Vec::new() } else { phones() }, None)
+            }
+            None if is_forced(number) => {
+                cause = Cause::Forbidden;
+                (nobody(), Vec::new(), None)
             }
             None if !may_call(number) => {
                 cause = Cause::LimitReached;

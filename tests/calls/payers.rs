@@ -60,6 +60,12 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
     let mut again = ann.call("600");
     ann.expect(&mut again, 402);
 
+    // Her phone can't have a colleague set a forward, which he would pay.
+    let mut lured = ben.call("101");
+    let rings = ann.incoming();
+    ann.redirect(&rings, "<sip:*42600@acme.example>");
+    ben.expect(&mut lured, 403);
+
     // Her forward is on her bill, and `explain` says what her callers hear.
     for (to, status) in [(MOBILE, 402), ("+449098790123", 403)] {
         let reach = json!({"forward": {"always": to}}).to_string();
