@@ -28,6 +28,8 @@ pub struct SignUp {
     proofs: u32,
     /// Addresses that were asked and said nothing, or 5xx; the latest last. Others come before them.
     in_vain: Vec<SocketAddr>,
+    /// The address that was asked last. The registration stays there while it answers.
+    asked: Option<SocketAddr>,
 }
 
 /// What a carrier says.
@@ -53,6 +55,7 @@ impl SignUp {
             challenge: None,
             proofs: 0,
             in_vain: Vec::new(),
+            asked: None,
         }
     }
 
@@ -66,11 +69,14 @@ impl SignUp {
     ) -> Option<(Message, Flow)> {
         let (auth, mut ways) = (trunk.auth.as_ref()?, hops(known, trunk));
         let failed = |address| self.in_vain.iter().position(|one| *one == address);
-        ways.sort_by_key(|(_, hop)| (failed(hop.address), known.around.is_avoided(hop.address)));
+        ways.sort_by_key(|(_, hop)| {
+            (failed(hop.address), self.asked != Some(hop.address), known.around.is_avoided(hop.address))
+        });
         let (host, flow) =
             ways.iter().find_map(|(proxy, hop)| Some((proxy.uri_host(), flow(known, *hop, proxy.host)?)))?;
         self.in_vain.retain(|one| *one != flow.remote && ways.iter().any(|(_, hop)| hop.address == *one));
         self.in_vain.push(flow.remote);
+        self.asked = Some(flow.remote);
         let (sent_by, uri, user) =
             (routing::sent_by(known.view, &flow), format!("sip:{host}"), &auth.username);
         self.cseq += 1;
@@ -115,7 +121,7 @@ impl SignUp {
             return None;
         }
         if status < 500 {
-            self.in_vain.pop();
+            self.in_vain.retain(|one| Some(*one) != self.asked);
         }
         let by_proxy = status == 407;
         let asked = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };

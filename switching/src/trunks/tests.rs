@@ -266,4 +266,15 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
     let unanswered =
         [(); 3].map(|()| sign_up.request(&known, &trunk, false, "Tandem").unwrap().1.remote.port());
     assert_eq!(unanswered, [5060, 5070, 5060]);
+    for _ in 0..3 {
+        let (request, flow) = sign_up.request(&known, &trunk, false, "Tandem").unwrap();
+        assert_eq!(flow.remote.port(), 5070, "it stays where it is answered");
+        let ok = format!(
+            "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:u@h>\r\nFrom: <sip:u@h>;tag=1\r\n\
+             Call-ID: 1\r\nCSeq: {} REGISTER\r\n\r\n",
+            request.cseq().number
+        );
+        let ok = Message::parse(ok.into()).unwrap();
+        assert!([&ok, &ok].map(|repeated| sign_up.answered(repeated))[0].is_some());
+    }
 }
