@@ -3,7 +3,7 @@
 use crate::support;
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
-use crate::support::talk::renegotiated;
+use crate::support::talk::{Ringing, renegotiated};
 use crate::support::{SOON, eventually};
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -399,11 +399,9 @@ fn a_bye_from_a_stranger_who_knows_the_tag_alone_ends_no_call() {
 #[test]
 fn whoever_takes_a_call_as_its_node_dies_is_rung_again_and_has_it_then() {
     let demo = Demo::start(92);
-    let (a, b) = (demo.account(), demo.account());
-    let (mut caller, mut callee) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
-    demo.await_registrations(1, &b, 1);
-    let mut out = caller.call(&b.number);
-    let mut ring = callee.rings();
+    let caller = Phone::registered(&demo, &demo.account(), 1);
+    // Phones ring before the log has their call, and only what it has outlives a node.
+    let Ringing { mut caller, mut out, mut callee, inc: mut ring } = Ringing::begin(&demo, caller, 2);
     demo.kill(1);
     callee.answer(&mut ring, 200, "OK");
     callee.ended(&ring);
