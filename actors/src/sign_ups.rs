@@ -1,6 +1,6 @@
 //! Registrations of the switch at carriers. The leader has them, so that one node at a time is rung; when it goes, the next one registers.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -21,12 +21,18 @@ pub(crate) struct SignUps(Mutex<Vec<(DialogId, Message)>>);
 const LOOK: Duration = Duration::from_millis(200);
 /// A carrier that does not answer, or refuses, is asked again after this.
 const AGAIN: Duration = Duration::from_secs(20);
+/// So long an address has to answer, before the next one is asked or the silence is reported.
+const PATIENCE: Duration = Duration::from_secs(5);
 
 /// A trunk's registration, and when the next request is due.
 struct Known {
     sign_up: SignUp,
     due: Instant,
+    /// When a request left that has no answer yet.
+    asked: Option<Instant>,
     is_registered: bool,
+    /// What the carrier did last, if that was no registration.
+    fault: Option<String>,
 }
 
 impl SignUps {
@@ -40,7 +46,7 @@ impl SignUps {
 }
 
 pub(crate) async fn serve(shared: Arc<Shared>) {
-    let mut all: HashMap<String, Known> = HashMap::new();
+    let mut all: BTreeMap<String, Known> = BTreeMap::new();
     loop {
         tokio::time::sleep(LOOK).await;
         for (dialog, answer) in shared.sign_ups.take() {
@@ -63,14 +69,24 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
             let begin = || Known {
                 sign_up: SignUp::begin(&shared.known(&view)),
                 due: Instant::now(),
+                asked: None,
                 is_registered: false,
+                fault: None,
             };
             let known = all.entry(trunk.name.clone()).or_insert_with(begin);
-            if known.due <= Instant::now() {
-                known.due = Instant::now() + AGAIN;
+            if known.asked.take_if(|asked| asked.elapsed() >= PATIENCE).is_some() {
+                known.note(&trunk.name, Some("does not answer".to_owned()));
+            }
+            let turns = known.asked.is_none() && known.sign_up.has_backup(&shared.known(&view), trunk);
+            if turns || known.due <= Instant::now() {
+                (known.due, known.asked) = (Instant::now() + AGAIN, Some(Instant::now()));
                 ask(&shared, trunk, known, false);
             }
         }
+        let faults =
+            all.iter().filter_map(|(trunk, known)| Some(format!("{trunk} {}", known.fault.as_ref()?)));
+        let todo = "its calls may not come in: after 401, 403 or 407 look at the trunk's `auth`, else ask the carrier";
+        shared.cluster.warn("registrations at carriers", faults, todo);
     }
 }
 
@@ -85,26 +101,26 @@ fn ask(shared: &Arc<Shared>, trunk: &Trunk, known: &mut Known, is_end: bool) {
 
 impl Known {
     fn hear(&mut self, trunk: &str, answer: &Message) {
-        let is_registered = match self.sign_up.answered(answer) {
-            None => return,
-            Some(Said::Prove) => return self.due = Instant::now(),
-            Some(Said::Registered(seconds)) => {
+        let Some(said) = self.sign_up.answered(answer) else { return };
+        self.asked = None;
+        match said {
+            Said::Prove => self.due = Instant::now(),
+            Said::Registered(seconds) => {
                 self.due = Instant::now() + Duration::from_secs(seconds / 2).max(AGAIN);
-                true
+                self.note(trunk, None);
             }
-            Some(Said::Refused(status)) => {
-                tracing::warn!(
-                    trunk,
-                    status,
-                    "a carrier refuses our registration: look at the trunk's `auth`"
-                );
-                false
-            }
-        };
-        if is_registered && !self.is_registered {
-            tracing::info!(trunk, "registered at a carrier");
+            Said::Refused(status) => self.note(trunk, Some(format!("answers {status}"))),
         }
-        self.is_registered = is_registered;
+    }
+
+    fn note(&mut self, trunk: &str, fault: Option<String>) {
+        let is_registered = fault.is_none();
+        match &fault {
+            Some(fault) => tracing::warn!(trunk, fault, "a carrier does not take our registration"),
+            None if !self.is_registered => tracing::info!(trunk, "registered at a carrier"),
+            None => {}
+        }
+        (self.is_registered, self.fault) = (is_registered, fault);
         metrics::gauge!("tandem_trunk_registered", "trunk" => trunk.to_owned())
             .set(f64::from(u8::from(is_registered)));
     }

@@ -49,7 +49,7 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
     (
         Column::Connect,
         "connect",
-        &["connect", "connectfee", "connectionfee", "connectioncharge", "setup", "setupfee"],
+        &["connect", "connectfee", "connectionfee", "connectioncharge", "setup", "setupfee", "setupcharge"],
     ),
     (
         Column::Increments,
@@ -67,7 +67,15 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
     (
         Column::First,
         "first_s",
-        &["firstincrement", "initialincrement", "firstinterval", "initialinterval", "interval1"],
+        &[
+            "firstincrement",
+            "initialincrement",
+            "firstinterval",
+            "initialinterval",
+            "interval1",
+            "minimumduration",
+            "minduration",
+        ],
     ),
     (
         Column::Next,
@@ -102,9 +110,17 @@ const WHY_MAX: usize = 200;
 /// Bad rows that are named.
 const NAMED_MAX: usize = 20;
 
+/// A list as it was read.
+#[derive(Debug)]
+pub(crate) struct PriceList {
+    pub(crate) rates: Vec<Rate>,
+    /// Headers of the columns that mean nothing here.
+    pub(crate) unread: Vec<String>,
+}
+
 /// Reads a list. `named` says which header is meant, such as `per_minute=Rate USD`. The error names each bad row by line, column and
 /// reason.
-pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Vec<Rate>, String> {
+pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<PriceList, String> {
     let text = plain(text)?;
     let mut reader =
         ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
@@ -113,6 +129,12 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Vec<
         Err(error) => return Err(format!("it can't be read as CSV: {error}")),
     };
     let columns = columns(&headers, named)?;
+    // Carriers mean money by this word, or seconds.
+    let is_unclear = |at: &&usize| headers.get(**at).is_some_and(|name| name.eq_ignore_ascii_case("minimum"));
+    let unclear = columns
+        .get(&Column::Minimum)
+        .filter(is_unclear)
+        .filter(|_| !named.iter().any(|pair| pair.starts_with("minimum=")));
     let (mut rates, mut lines, mut bad) = (Vec::new(), BTreeMap::<String, u64>::new(), Vec::new());
     let (mut row, mut bad_count) = (ByteRecord::new(), 0_usize);
     loop {
@@ -126,6 +148,12 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Vec<
             continue;
         }
         let read = rate(&row, &columns, &headers, currency).and_then(|rate| {
+            if rate.minimum > Money(0)
+                && unclear.and_then(|at| row.get(*at)).is_some_and(|field| !field.contains(&b'.'))
+            {
+                let why = "may be seconds or money: say --map first_s=Minimum, or --map minimum=Minimum";
+                return Err((Column::Minimum, why.to_owned()));
+            }
             match lines.insert(rate.prefix.clone(), line) {
                 Some(first) => {
                     Err((Column::Prefix, format!("{} stands in line {first} already", rate.prefix)))
@@ -151,10 +179,15 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Vec<
     if bad_count > bad.len() {
         bad.push(format!("and {} more rows", bad_count - bad.len()));
     }
+    let unread = headers
+        .iter()
+        .enumerate()
+        .filter(|(at, name)| !name.is_empty() && !columns.values().any(|read| read == at));
+    let unread = unread.take(NAMED_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
     match (bad.is_empty(), rates.is_empty()) {
         (false, _) => Err(bad.join("; ")),
         (true, true) => Err("it has no rows".to_owned()),
-        (true, false) => Ok(rates),
+        (true, false) => Ok(PriceList { rates, unread }),
     }
 }
 
@@ -186,12 +219,12 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
         name.chars().filter(|c| c.is_ascii_alphanumeric()).collect::<String>().to_ascii_lowercase()
     };
     let there = headers.join(", ");
-    let (mut columns, mut ignored) = (BTreeMap::new(), Vec::new());
+    let (mut columns, mut taken) = (BTreeMap::new(), Vec::new());
     for named in named {
         let (field, header) =
             named.split_once('=').ok_or_else(|| format!("{named:?} is no pair such as per_minute=Rate"))?;
         if field == IGNORED {
-            ignored.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
+            taken.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
             continue;
         }
         let column = COLUMNS.iter().find(|(_, name, _)| *name == field).map(|(column, ..)| *column);
@@ -202,12 +235,13 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
         let at = headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim()));
         let at = at.ok_or_else(|| format!("no column is called {header:?}; there are: {there}"))?;
         columns.insert(column, at);
+        taken.push(at);
     }
     for (column, field, names) in
         COLUMNS.iter().filter(|(column, ..)| !columns.contains_key(column)).copied().collect::<Vec<_>>()
     {
         let fits = |(_, header): &(usize, &String)| names.contains(&plain(header).as_str());
-        let wanted = headers.iter().enumerate().filter(|(at, _)| !ignored.contains(at));
+        let wanted = headers.iter().enumerate().filter(|(at, _)| !taken.contains(at));
         let found: Vec<(usize, &String)> = wanted.filter(fits).collect();
         match found.as_slice() {
             [] => {}
@@ -272,6 +306,9 @@ fn rate(
             let first = if first.is_empty() { next } else { first };
             increments(&format!("{first}/{next}")).map_err(|why| (Column::First, why))?
         }
+        (next, first, "") if !first.is_empty() && next.bytes().all(|b| b.is_ascii_digit()) => {
+            increments(&format!("{first}/{next}")).map_err(|why| (Column::First, why))?
+        }
         (text, ..) => increments(text).map_err(|why| (Column::Increments, why))?,
     };
     let class: Option<NumberClass> = match text(Column::Class)? {
@@ -314,7 +351,7 @@ mod tests {
     use super::*;
 
     fn prices(text: &str) -> Result<Vec<(String, String)>, String> {
-        let rates = read(text.as_bytes(), &[], "GBP")?;
+        let rates = read(text.as_bytes(), &[], "GBP")?.rates;
         Ok(rates.into_iter().map(|rate| (rate.prefix, rate.per_minute.to_string())).collect())
     }
 
@@ -335,14 +372,14 @@ mod tests {
             assert_eq!(prices(text), Ok(all.clone()), "{text}");
         }
         let named =
-            read(b"A,B\n44,0.5\n", &["per_minute=b".to_owned(), "prefix=A".to_owned()], "GBP").unwrap();
+            read(b"A,B\n44,0.5\n", &["per_minute=b".to_owned(), "prefix=A".to_owned()], "GBP").unwrap().rates;
         assert_eq!((named.len(), named[0].per_minute), (1, Money(500_000)));
     }
 
     #[test]
     fn what_is_split_over_columns_is_put_together_and_what_would_be_misread_is_refused() {
         let text = "Country code,Area code,Rate,First increment,Next increment,Currency\n44,20,0.9,60,30,gbp\n49,,0.1,,6,\n";
-        let rates = read(text.as_bytes(), &[], "GBP").unwrap();
+        let rates = read(text.as_bytes(), &[], "GBP").unwrap().rates;
         let of = |rate: &Rate| (rate.prefix.clone(), rate.increments.to_string());
         assert_eq!(of(&rates[0]), pair("+4420", "60/30"));
         assert_eq!(of(&rates[1]), pair("+49", "6/6"));
@@ -355,13 +392,13 @@ mod tests {
             assert!(why.contains(told), "{why}");
         }
         let ignored = read(b"code,rate,date\n44,1,x\n", &["ignore=date".into()], "GBP");
-        assert_eq!(ignored.map(|rates| rates.len()), Ok(1));
+        assert_eq!(ignored.map(|list| list.rates.len()), Ok(1));
     }
 
     #[test]
     fn all_columns_of_a_rate_are_read() {
         let text = "code,rate,connect,increments,minimum,off_peak,class\n49,0.02,0.05,30/6,0.1,0.01,Mobile\n";
-        let rate = &read(text.as_bytes(), &[], "GBP").unwrap()[0];
+        let rate = &read(text.as_bytes(), &[], "GBP").unwrap().rates[0];
         let written = serde_json::to_string(rate).unwrap();
         let expected = r#"{"prefix":"+49","per_minute":"0.02","connect":"0.05","increments":"30/6","minimum":"0.10","class":"mobile","off_peak":"0.01"}"#;
         assert_eq!(written, expected);
@@ -394,5 +431,18 @@ mod tests {
         }
         assert!(read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().contains("there are: a, b"));
         assert!(read(b"a,b\n", &["prize=a".into()], "GBP").is_err());
+    }
+
+    #[test]
+    fn a_minimum_that_may_be_seconds_is_asked_about_and_columns_that_are_not_read_are_named() {
+        let text = "code,rate,Minimum,Increment,Surcharge\n44,0.1,30,6,1\n";
+        assert!(prices(text).unwrap_err().contains("line 2, column Minimum: may be seconds or money"));
+        for (map, expected) in
+            [("first_s=Minimum", pair("30/6", "0.00")), ("minimum=Minimum", pair("6/6", "30.00"))]
+        {
+            let PriceList { rates, unread } = read(text.as_bytes(), &[map.into()], "GBP").unwrap();
+            assert_eq!((rates[0].increments.to_string(), rates[0].minimum.to_string()), expected);
+            assert_eq!(unread, ["Surcharge"]);
+        }
     }
 }

@@ -28,6 +28,8 @@ pub struct Happening {
     pub step: String,
     /// For people.
     pub what: String,
+    /// The numbers that are called by it.
+    pub rung: Vec<String>,
 }
 
 /// What he does next, or what is done to him.
@@ -51,12 +53,13 @@ pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>
         let mut next = None;
         for wish in progress.take(steps, event) {
             if let Wish::Enter { outcome, step: entered } = wish {
-                told.push(Happening { step, what: format!("ends with {outcome}") });
+                told.push(Happening { step, what: format!("ends with {outcome}"), rung: Vec::new() });
                 (step, next) = (entered, None);
                 continue;
             }
+            let rung = if let Wish::Dial { to, .. } = &wish { to.clone() } else { Vec::new() };
             let (what, then) = happens(wish, caller, steps.get(&step));
-            told.extend(what.map(|what| Happening { step: step.clone(), what }));
+            told.extend(what.map(|what| Happening { step: step.clone(), what, rung }));
             next = match (then, next) {
                 (None, next) => next,
                 // Whoever rings is waited for, whatever else may happen until he answers.
@@ -69,7 +72,11 @@ pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>
             Some(Next::Over) | None => return told,
             Some(Next::Waits) => match keys.next() {
                 Some(key) => {
-                    told.push(Happening { step, what: format!("the caller presses {key}") });
+                    told.push(Happening {
+                        step,
+                        what: format!("the caller presses {key}"),
+                        rung: Vec::new(),
+                    });
                     Event::Digit(key)
                 }
                 None => Event::Woke,
@@ -77,7 +84,7 @@ pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>
         };
     }
     let step = progress.step().to_owned();
-    told.push(Happening { step, what: "and so on".to_owned() });
+    told.push(Happening { step, what: "and so on".to_owned(), rung: Vec::new() });
     told
 }
 
@@ -167,7 +174,7 @@ mod tests {
     fn walk(flow: &str, start: &str, caller: &Caller<'_>) -> Vec<String> {
         let steps = serde_json::from_str(flow).unwrap();
         let told = rehearse(start, &steps, caller);
-        told.into_iter().map(|Happening { step, what }| format!("{step}: {what}")).collect()
+        told.into_iter().map(|Happening { step, what, .. }| format!("{step}: {what}")).collect()
     }
 
     fn caller(keys: &str) -> Caller<'_> {

@@ -335,6 +335,11 @@ impl Cluster {
         self.node().checkup().await
     }
 
+    /// Has [`Cluster::checkup`] warn of these faults, in place of those that this check had before.
+    pub fn warn(&self, check: &'static str, faults: impl Iterator<Item = String>, todo: &str) {
+        self.node().warnings.set(check, &faults.collect::<Vec<_>>(), todo);
+    }
+
     /// Every node's state hash at one log position.
     pub async fn hash(&self) -> Result<HashReport, HashError> {
         self.node().hash_report().await

@@ -27,6 +27,7 @@ use crate::raft::log::Log;
 use crate::raft::snapshot::{Incoming, SnapshotFiles};
 use crate::raft::{Raft, Types};
 use crate::reports::books::Verdict;
+use crate::reports::checkup::Warnings;
 use crate::reports::status::{JoinStep, Joining};
 use crate::rpc::Method;
 use crate::rpc::client::Peers;
@@ -72,6 +73,7 @@ pub(crate) struct Node {
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
     pub(crate) books: Verdict,
+    pub(crate) warnings: Warnings,
     pub(crate) secrets: Arc<Secrets>,
     /// How this process began.
     pub(crate) start: Start,

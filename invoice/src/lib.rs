@@ -28,6 +28,9 @@ pub struct Document {
     pub address: Vec<String>,
     /// ISO 4217.
     pub currency: String,
+    /// The day on which it was written.
+    #[serde(default)]
+    pub issued: String,
     /// The first day of the month, such as `2026-12-01`.
     pub from: String,
     /// And the last.
@@ -151,6 +154,7 @@ impl Document {
             foot: issuer.foot.clone(),
             address: if address.is_empty() { vec![config.name.clone()] } else { address.clone() },
             currency: config.currency.clone(),
+            issued: first(state.time),
             from: first(month.from),
             until: last(month.until),
             usage: calls.by_class.iter().map(usage).collect(),
@@ -167,6 +171,11 @@ impl Document {
     pub fn corrections(&self) -> impl Iterator<Item = (&'static str, Money)> {
         let all = [("Earlier calls, rated anew", self.rated_anew), ("Refunds", self.refunds)];
         all.into_iter().filter(|(_, amount)| !is_nothing(amount))
+    }
+
+    /// The total without its tax.
+    pub fn net(&self) -> Money {
+        Money(self.total.0.saturating_sub(self.tax.0))
     }
 
     /// As it is kept.
@@ -222,6 +231,7 @@ mod tests {
             foot: "VAT GB 123 4567 89".into(),
             address: vec!["Acme Müller & Søn".into(), "2 Main Street".into()],
             currency: "GBP".into(),
+            issued: "2027-01-01".into(),
             from: "2026-12-01".into(),
             until: "2026-12-31".into(),
             usage: vec![Usage {

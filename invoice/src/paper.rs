@@ -159,6 +159,7 @@ fn head(pen: &mut Pen<'_, '_>, document: &Document, number: &str) {
     }
     pen.write(MARGIN, 240.0, 18.0, true, &format!("Invoice {number}"));
     pen.write(MARGIN, 258.0, TEXT, false, &format!("{} to {}", document.from, document.until));
+    pen.write_to(WIDTH - MARGIN, 258.0, TEXT, false, &format!("Issued {}", document.issued));
 }
 
 fn lines(top: f32) -> impl Iterator<Item = f32> {
@@ -194,6 +195,8 @@ fn sum(pen: &mut Pen<'_, '_>, top: f32, document: &Document) {
         let percent = percent.trim_end_matches('0').trim_end_matches('.');
         pen.write_to(left, top + 2.0 * LINE, TEXT, false, &format!("of which {percent} % tax"));
         pen.write_to(right, top + 2.0 * LINE, TEXT, false, &tax.to_string());
+        pen.write_to(left, top + 3.0 * LINE, TEXT, false, "net");
+        pen.write_to(right, top + 3.0 * LINE, TEXT, false, &document.net().to_string());
     }
 }
 

@@ -110,7 +110,8 @@ pub(crate) struct ImportArgs {
     /// Into which rate deck
     #[arg(long)]
     pub(crate) deck: String,
-    /// Which column means what, where its name doesn't tell: prefix, per_minute, connect, increments, minimum, off_peak or class
+    /// Which column means what, where its name doesn't tell: prefix, country_code, area_code, per_minute, connect, increments,
+    /// first_s, next_s, minimum, off_peak, class, currency, or ignore
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
     /// From when on it counts (RFC 3339); at once, if left out

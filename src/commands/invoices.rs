@@ -60,6 +60,11 @@ pub(super) async fn one(
             .map(|(what, amount)| [what.to_lowercase(), String::new(), String::new(), amount.to_string()]);
         let rows = table(["WHAT", "CALLS", "MINUTES", "AMOUNT"], calls.chain(plans).chain(corrections));
         let (total, tax) = (&document.total, &document.tax);
-        format!("{rows}total {} {total}, of which {tax} are tax\n", document.currency)
+        format!(
+            "{rows}total {} {total}, of which {tax} are tax\nnet {}, issued {}\n",
+            document.currency,
+            document.net(),
+            document.issued
+        )
     })
 }

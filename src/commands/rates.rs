@@ -8,7 +8,7 @@ use tandem_state::money::{Increments, Money};
 use crate::cli::{Format, ImportArgs};
 use crate::client::{Client, segment};
 use crate::failure::refused;
-use crate::output::{print, show, table};
+use crate::output::{plain, print, show, table};
 
 /// `0.02`, and what else it costs: `0.02 60/1 +0.05`.
 fn price(rate: Option<Rate>) -> String {
@@ -49,9 +49,13 @@ pub(super) async fn import(client: Client, args: &ImportArgs) -> anyhow::Result<
         let RateImportView { rows, new, ending, dearer, cheaper, since, .. } = view;
         let more = (new + ending + dearer + cheaper).saturating_sub(SHOWN);
         let more = if more > 0 { format!("and {more} more\n") } else { String::new() };
+        let unread = match view.unread_columns.as_slice() {
+            [] => String::new(),
+            some => format!("columns that are not read: {}\n", plain(&some.join(", "))),
+        };
         let done = if args.dry_run { "would count" } else { "count" };
         format!(
-            "{changes}{more}{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} dearer, {cheaper} cheaper\n"
+            "{changes}{more}{unread}{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} dearer, {cheaper} cheaper\n"
         )
     })
 }

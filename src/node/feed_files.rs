@@ -58,6 +58,10 @@ pub(super) async fn serve(cluster: Cluster, data: PathBuf) {
             }
             failed.insert(name, why);
         }
+        let is_written = |name: &str| view.find(TenantId::PROVIDER, name).is_some_and(CdrFeed::is_of_files);
+        failed.retain(|name, why| !why.is_empty() && is_written(name));
+        let faults = failed.iter().map(|(name, why)| format!("{name}: {why}"));
+        cluster.warn("CDR files", faults, "look at `cdrs` in the data directory; no CDR is lost, they wait");
     }
 }
 

@@ -24,8 +24,8 @@ const PATIENCE: Duration = Duration::from_secs(20);
 const RETRY: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(300);
 
-/// How often a server failed, and when it is asked again.
-type Failed = BTreeMap<String, (u32, Instant)>;
+/// How often a server failed, when it is asked again, and why it failed last.
+type Failed = BTreeMap<String, (u32, Instant, String)>;
 
 pub(super) async fn serve(cluster: Cluster) {
     // A machine without any CA's certificates can still speak plain HTTP.
@@ -38,12 +38,17 @@ pub(super) async fn serve(cluster: Cluster) {
     loop {
         tokio::time::sleep(LOOK).await;
         let view = cluster.view();
+        let is_posted = |name: &str| {
+            view.find::<CdrFeed>(TenantId::PROVIDER, name).is_some_and(|feed| !feed.is_of_files())
+        };
+        failed.retain(|name, _| cluster.is_leader() && is_posted(name));
+        let faults = failed.iter().map(|(name, (_, _, why))| format!("{name}: {why}"));
+        cluster.warn("CDR feeds", faults, "look at the feed's server; no CDR is lost, they wait for it");
         if !cluster.is_leader() || view.feeds.is_empty() {
-            failed.clear();
             continue;
         }
         let due = |feed: &&CdrFeed| {
-            !feed.is_of_files() && failed.get(&feed.name).is_none_or(|(_, at)| *at <= Instant::now())
+            !feed.is_of_files() && failed.get(&feed.name).is_none_or(|(_, at, _)| *at <= Instant::now())
         };
         let feeds: Vec<CdrFeed> = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(due).cloned().collect();
         drop(view);
@@ -54,11 +59,11 @@ pub(super) async fn serve(cluster: Cluster) {
                 failed.remove(&feed.name);
                 continue;
             };
-            let times = failed.get(&feed.name).map_or(0, |(times, _)| *times);
+            let times = failed.get(&feed.name).map_or(0, |(times, ..)| *times);
             let pause = RETRY.saturating_mul(1 << times.min(10)).min(RETRY_MAX);
             metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed.name.clone()).increment(1);
             tracing::warn!(feed = feed.name, why, retry_s = pause.as_secs(), "CDRs wait for their server");
-            failed.insert(feed.name.clone(), (times + 1, Instant::now() + pause));
+            failed.insert(feed.name.clone(), (times + 1, Instant::now() + pause, why));
         }
     }
 }

@@ -35,6 +35,9 @@ pub enum NumberClass {
     /// In a country to which calls are mostly fraud.
     #[n(6)]
     HighRisk,
+    /// One of the tenant's own, whose callers from outside it pays for, such as a toll-free number.
+    #[n(7)]
+    Inbound,
 }
 
 impl NumberClass {
@@ -71,6 +74,7 @@ impl fmt::Display for NumberClass {
             NumberClass::Premium => "premium",
             NumberClass::Satellite => "satellite",
             NumberClass::HighRisk => "high_risk",
+            NumberClass::Inbound => "inbound",
         })
     }
 }

@@ -173,6 +173,10 @@ pub struct Call {
     attempt: Attempt,
     /// Those that a callflow made besides.
     tries: Vec<Attempt>,
+    /// The whole call from outside, where the number that was called pays for that (decision 0046).
+    inbound: Option<Box<Attempt>>,
+    /// No node had it for so long, and not all phones have said since that it is still up. If it ends so, that time is not billed.
+    outage_ms: u64,
     running: Option<Box<program::Running>>,
     /// The callee whose early media the caller hears.
     early: Option<LegId>,

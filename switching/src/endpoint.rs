@@ -208,7 +208,9 @@ pub struct Endpoint {
     epoch: Option<NodeEpoch>,
     /// BYEs that were answered without a lease.
     byes: Vec<(Flow, Message)>,
-    /// Those that came by connections and were passed on.
+    /// BYEs of ours that wait for the lease. Their transactions would give up after 32 s, and a carrier would go on charging.
+    unsent: Vec<(Flow, Message)>,
+    /// BYEs that came by connections and were passed on.
     passed: Vec<owner::Passed>,
     /// Goes into `Server`.
     product: String,
@@ -231,6 +233,7 @@ impl Endpoint {
             unreadable: unreadable::Answers::default(),
             epoch: None,
             byes: Vec::new(),
+            unsent: Vec::new(),
             passed: Vec::new(),
             product,
             outputs: VecDeque::new(),
@@ -257,6 +260,9 @@ impl Endpoint {
                 self.answer(known, &request.key, &request.message, &answer);
             }
             Input::Drop(request) => self.table.forget(&request.key),
+            Input::Request { message, flow, .. } if self.waits_for_lease(known, &message) => {
+                self.unsent.push((flow, message))
+            }
             Input::Request { message, flow, .. } => self.request(now_ms, message, flow),
             Input::Adopt { dialog, invite, flow, .. } => self.adopt(known, dialog, invite, flow),
             Input::PassOn { key, message, flow } => {
@@ -281,7 +287,7 @@ impl Endpoint {
 
     /// When [`Endpoint::handle_timeout`] is wanted, on the steady clock.
     pub fn poll_timeout(&self, now_ms: u64) -> Option<u64> {
-        let byes_ms = (!self.byes.is_empty()).then_some(now_ms + BYES_LOOK_MS);
+        let byes_ms = (!self.byes.is_empty() || !self.unsent.is_empty()).then_some(now_ms + BYES_LOOK_MS);
         let passed_ms = self.passed.iter().map(|passed| passed.again_ms).min();
         self.table.poll_timeout().into_iter().chain(byes_ms).chain(passed_ms).min()
     }

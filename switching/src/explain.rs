@@ -44,6 +44,10 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     let uri = format!("sip:{}@invalid", dialled.replace(' ', ""));
     let plain = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
+    let (phone, from) = (from, known.view.user_at(tenant, from));
+    if phone != from {
+        steps.push(("guest", format!("{from} sits at the phones of {phone}: the call is his")));
+    }
     let dialled = codes::speed_dial(known.view, tenant, from, dialled).unwrap_or(dialled);
     let extension = known.view.extension(tenant, from);
     let name = extension.map_or_else(String::new, |extension| extension.name.clone());
@@ -67,11 +71,18 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
         None => steps.push(("number", own(known, tenant, dialled))),
     }
     let is_outside = routing::outside(known.view, tenant, dialled).is_some();
-    if is_outside && !is_emergency && extension.is_some_and(|own| own.asks_pin) {
+    let asks_pin = is_outside && !is_emergency && extension.is_some_and(|own| own.asks_pin);
+    let is_locked = asks_pin && known.view.is_pin_locked(tenant, from, from);
+    if is_locked {
+        steps.push((
+            "pin",
+            format!("the PIN of {from} was wrong too often: it is locked for up to half an hour"),
+        ));
+    } else if asks_pin {
         steps.push(("pin", format!("whoever calls from {from} types its PIN first")));
     }
     let caller = Caller { own: Some(&party), is_proved: true, ..Caller::default() };
-    let has_room = is_emergency || made < limit;
+    let has_room = is_emergency || (made < limit && !is_locked);
     let routed = if has_room { decide(known, tenant, caller, dialled) } else { Err(Cause::LimitReached) };
     let direction = if is_outside { CallDirection::Outbound } else { CallDirection::Internal };
     let outcome = match routed {
@@ -153,9 +164,23 @@ fn reached(
     // Of a queue nobody is named.
     let unanswered =
         |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_there(one))).then_some("unreachable");
-    let told = place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX);
-    steps.extend(told.map(|one| ("flow", format!("{}: {}", one.step, one.what))));
+    for one in place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX) {
+        steps.push(("flow", format!("{}: {}", one.step, one.what)));
+        let others = one.rung.iter().filter(|number| known.view.extension(tenant, number).is_none());
+        steps.extend(
+            others.filter_map(|number| Some(("target", rings_nobody(known, tenant, caller, number)?))),
+        );
+    }
     Outcome::Flow(route.to.name.clone())
+}
+
+/// Why no phone rings at a number that a callflow calls, if none does.
+fn rings_nobody(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, number: &str) -> Option<String> {
+    match decide(known, tenant, caller, number) {
+        Ok(Route { to, place, .. }) => place
+            .map(|_| format!("{number} leads on to {}: explain a call to {number} for the rest", to.name)),
+        Err(cause) => Some(format!("{number} is refused: {}", refusal::answer_for(cause).metric)),
+    }
 }
 
 fn tell_money(
@@ -221,7 +246,9 @@ fn tell_carriers(
         return steps.push(("carrier", format!("none: the number is that of tenant {name} here")));
     }
     let charge = price::charge(known, tenant, from, number).ok().flatten();
-    for Offer { trunk, cost, refused, .. } in trunks::offers(known, tenant, number, charge.as_ref()) {
+    let mut offers = trunks::offers(known, tenant, number, charge.as_ref());
+    offers.sort_by_key(|offer| trunks::is_avoided(known, offer.trunk));
+    for Offer { trunk, cost, refused, .. } in offers {
         let cost = cost.map_or_else(
             || "costs nobody knows what".to_owned(),
             |(currency, Money(micros))| format!("costs {currency} {} for three minutes", Money(micros)),

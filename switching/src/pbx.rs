@@ -26,8 +26,8 @@ pub(crate) fn says(view: &State, tenant: TenantId, extension: &str, invite: &Mes
     let uri = asserted.map_or_else(|| invite.from().uri.to_owned(), |value| value.uri.to_owned());
     let number = Uri::parse(&uri).ok()?.number()?.into_owned();
     let rules = view.tenant(tenant)?.dial_rules.as_ref();
-    let number = routing::e164(rules, &number).unwrap_or(number);
-    leads_to(view, tenant, &number, extension).then_some(number)
+    let spellings = [routing::e164(rules, &number), Some(format!("+{number}")), Some(number)];
+    spellings.into_iter().flatten().find(|number| leads_to(view, tenant, number, extension))
 }
 
 fn leads_to(view: &State, tenant: TenantId, number: &str, extension: &str) -> bool {

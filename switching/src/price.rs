@@ -1,11 +1,11 @@
-//! What calls to outside cost: the tenant who makes them, and the provider who hands them to a carrier.
+//! What calls cost: the tenant who makes them or has the number that is called, and the provider who hands them to a carrier.
 
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use tandem_callflow::step::Schedule;
-use tandem_state::config::{Markup, Rate, RateDeck, Tenant};
+use tandem_state::config::{Markup, Rate, RateDeck, Tenant, Terms};
 use tandem_state::money::{Money, Tariff};
 use tandem_state::rates::Rates;
 use tandem_state::{
@@ -13,16 +13,35 @@ use tandem_state::{
 };
 
 use crate::known::Known;
+use crate::refusal;
 
-/// A rate as it is at the hour at which a call begins.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// A rate as it is at the hour at which a call begins. The default is free of charge.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Price {
+    deck: String,
     pub(crate) rate: Rate,
     /// Since when that version of the price list is in force.
     pub(crate) since: ClusterTime,
     /// What a minute costs later.
     pub(crate) turns: Vec<Turn>,
     pub(crate) currency: String,
+}
+
+impl Price {
+    fn charged(self, class: NumberClass, paid_s: u32) -> Charge {
+        let Price { deck, rate, since, turns, .. } = self;
+        Charge {
+            deck,
+            tariff: rate.tariff(),
+            prefix: rate.prefix,
+            paid_s,
+            class,
+            since,
+            turns,
+            free_s: 0,
+            resold: None,
+        }
+    }
 }
 
 /// Price lists that a node has read.
@@ -44,13 +63,72 @@ pub(crate) fn charge(
     if known.view.block_of(tenant, caller).is_some() {
         return Err(Cause::ExtensionBlocked);
     }
-    let price = of(known, config, &terms.rate_deck, number)?;
-    let class = class(config, price.as_ref(), number);
+    let (price, class) = allowed(known, config, terms, number)?;
+    let wholesale = |by| {
+        let terms = terms_of(known, by).ok_or(Cause::NoRate)?;
+        let (price, class) = allowed(known, config, terms, number)?;
+        Ok(resold(known, by, price, class))
+    };
+    let resold = known.view.reseller(tenant).map(wholesale).transpose()?;
+    Ok(Some(first_stretch(known, (tenant, caller), price, class, resold)))
+}
+
+/// What a tenant pays for a call that a carrier brings to this number of its own; `None`: nothing, nor does its reseller.
+pub(crate) fn inbound(known: &Known<'_>, tenant: TenantId, number: &str) -> Result<Option<Charge>, Cause> {
+    let Some(config) = known.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
+    let price = |payer: TenantId| inbound_price(known, config, payer, number, known.now.cluster);
+    let reseller = known.view.reseller(tenant);
+    let (own, wholesale) = (price(tenant)?, reseller.map_or(Ok(None), price)?);
+    if own.is_none() && wholesale.is_none() {
+        return Ok(None);
+    }
+    let resold = reseller.map(|by| resold(known, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
+    let charge =
+        first_stretch(known, (tenant, number), own.unwrap_or_default(), NumberClass::Inbound, resold);
+    // Phones would ring before the log says so.
+    let refused = known.view.refuses(tenant, number, &charge, known.now.cluster);
+    refused.map_or(Ok(Some(charge)), |refused| Err(refusal::cause_of_refusal(&refused)))
+}
+
+fn inbound_price(
+    known: &Known<'_>,
+    tenant: &Tenant,
+    payer: TenantId,
+    number: &str,
+    begins: ClusterTime,
+) -> Result<Option<Price>, Cause> {
+    let deck = terms_of(known, payer).and_then(|terms| terms.inbound_rate_deck.as_deref());
+    deck.map_or(Ok(None), |deck| of_call(known, tenant, deck, number, begins))
+}
+
+fn terms_of<'a>(known: &Known<'a>, payer: TenantId) -> Option<&'a Terms> {
+    known.view.tenant(payer)?.account.as_deref()
+}
+
+/// The price of a number that these terms allow, by the tenant's clock.
+fn allowed(
+    known: &Known<'_>,
+    tenant: &Tenant,
+    terms: &Terms,
+    number: &str,
+) -> Result<(Price, NumberClass), Cause> {
+    let price = of(known, tenant, &terms.rate_deck, number)?;
+    let class = class(tenant, price.as_ref(), number);
     if !terms.allow.contains(&class) {
         return Err(Cause::ClassNotAllowed);
     }
-    let Price { rate, since, turns, .. } = price.ok_or(Cause::NoRate)?;
-    let tariff = rate.tariff();
+    Ok((price.ok_or(Cause::NoRate)?, class))
+}
+
+/// As much of a stretch as free minutes and the funds of each level pay for.
+fn first_stretch(
+    known: &Known<'_>,
+    (tenant, caller): (TenantId, &str),
+    price: Price,
+    class: NumberClass,
+    resold: Option<Resold>,
+) -> Charge {
+    let tariff = price.rate.tariff();
     let free_s = known.view.free_left(tenant, class).min(STRETCH_S);
     let funds = known.view.left(tenant, caller);
     let paid_s = match (free_s, tariff.lasts(funds, STRETCH_S)) {
@@ -63,27 +141,16 @@ pub(crate) fn charge(
             free_s + tariff.lasts(funds, STRETCH_S - free_s).unwrap_or(0)
         }
     };
-    let resold = known.view.reseller(tenant).map(|by| wholesale(known, config, by, number)).transpose()?;
     let above = resold.as_ref().map_or(u32::MAX, |resold| resold.charge.paid_s);
     let paid_s = paid_s.min(above.max(tariff.increments.first_s));
-    let (deck, prefix, resold) = (terms.rate_deck.clone(), rate.prefix, resold.map(Box::new));
-    Ok(Some(Charge { deck, prefix, tariff, paid_s, class, since, turns, free_s, resold }))
+    Charge { free_s, resold: resold.map(Box::new), ..price.charged(class, paid_s) }
 }
 
-/// What a call of his tenant costs a reseller, by the tenant's clock.
-fn wholesale(known: &Known<'_>, tenant: &Tenant, by: TenantId, number: &str) -> Result<Resold, Cause> {
-    let terms = known.view.tenant(by).and_then(|config| config.account.as_deref()).ok_or(Cause::NoRate)?;
-    let price = of(known, tenant, &terms.rate_deck, number)?;
-    let class = class(tenant, price.as_ref(), number);
-    if !terms.allow.contains(&class) {
-        return Err(Cause::ClassNotAllowed);
-    }
-    let Price { rate, since, turns, .. } = price.ok_or(Cause::NoRate)?;
-    let tariff = rate.tariff();
+/// What a call of his tenant costs a reseller.
+fn resold(known: &Known<'_>, by: TenantId, price: Price, class: NumberClass) -> Resold {
+    let tariff = price.rate.tariff();
     let paid_s = tariff.lasts(known.view.left(by, ""), STRETCH_S).unwrap_or(tariff.increments.first_s);
-    let (deck, prefix) = (terms.rate_deck.clone(), rate.prefix);
-    let charge = Charge { deck, prefix, tariff, paid_s, class, since, turns, free_s: 0, resold: None };
-    Ok(Resold { by, charge, cost: None })
+    Resold { by, charge: price.charged(class, paid_s), cost: None }
 }
 
 /// Whether an extension may call this number of outside, as far as its tenant has said; what the tenant may is another matter.
@@ -119,8 +186,11 @@ pub fn anew(known: &Known<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
     let own = std::iter::once((cdr.tenant, charge.free_s));
     let levels = own.chain(charge.levels().map(|level| (level.by, 0)));
     let cost = |(payer, free_s): (TenantId, u32)| {
-        let terms = known.view.tenant(payer)?.account.as_deref()?;
-        let price = of_call(known, config, &terms.rate_deck, &cdr.to.number, answer).ok()??;
+        let number = &cdr.to.number;
+        let price = match charge.is_inbound() {
+            true => inbound_price(known, config, payer, number, answer).ok()?.unwrap_or_default(),
+            false => of_call(known, config, &terms_of(known, payer)?.rate_deck, number, answer).ok()??,
+        };
         let (tariff, turns) = (price.rate.tariff(), price.turns);
         let charge = Charge { tariff, turns, free_s, resold: None, ..charge.clone() };
         Some((payer, charge.price(answer, seconds)?))
@@ -150,7 +220,7 @@ fn of_call(
     let hours = of.peak.as_ref().zip(rate.off_peak);
     let turns = hours.map(|(peak, off_peak)| by_the_hour(begins, tenant, peak, &mut rate, off_peak));
     let currency = config.currency.clone();
-    Ok(Some(Price { rate, since, turns: turns.unwrap_or_default(), currency }))
+    Ok(Some(Price { deck: deck.to_owned(), rate, since, turns: turns.unwrap_or_default(), currency }))
 }
 
 /// The price of the deck on which another one is, and that deck: its peak hours count.

@@ -14,8 +14,14 @@ pub fn once(command: &Command) -> Option<IdempotencyKey> {
 
 /// Between two leases what is kept with a key is not proposed: it would be refused, and the refusal kept with the key of the
 /// next one.
+///
+/// A fenced node has not sent its BYEs. Their call stays in the log until it may, so that a successor sends them if it never does.
 pub fn has_to_wait(command: &Command, lease: Lease) -> bool {
-    matches!(command, Command::RefuseCall { .. }) && lease.epoch.is_none()
+    match command {
+        Command::RefuseCall { .. } => lease.epoch.is_none(),
+        Command::EndCall { .. } => !lease.holds,
+        _ => false,
+    }
 }
 
 #[cfg(test)]

@@ -241,7 +241,7 @@ const SOUGHT_MAX: usize = 20;
 pub fn seek(
     known: &Known<'_>,
     tenant: TenantId,
-    Wanted { from, first, to, is_proved, instead_of, .. }: &Wanted,
+    Wanted { from, first, to, is_proved, is_own_call, instead_of, .. }: &Wanted,
     mut open: impl FnMut() -> Option<(EndId, SocketAddr)>,
 ) -> Vec<Sought> {
     let mut left = SOUGHT_MAX;
@@ -267,7 +267,8 @@ pub fn seek(
     let (made, limit) = known.view.calls_made(tenant, &from.number);
     let caller =
         Caller { own: Some(from), first: first.as_ref(), is_proved: *is_proved, ..Caller::default() };
-    let may_call = |number: &str| made < limit || known.view.is_emergency(tenant, number);
+    let others = made.saturating_sub((*is_own_call).into());
+    let may_call = |number: &str| others < limit || known.view.is_emergency(tenant, number);
     // These codes act for the caller, so nobody else may send him there.
     let is_own_wish = first.as_ref().is_some_and(|caller| caller.number == from.number);
     let is_forced =

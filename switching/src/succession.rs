@@ -131,6 +131,9 @@ fn step(known: &Known<'_>, record: &state::Call) -> Option<Place> {
         let one = known.view.find::<Appointment>(record.tenant, &record.appointment)?;
         return Place::appointment(&one.id, &one.calls).map(|place| place.at_step_of(&record.program));
     }
+    if let Some(place) = Place::at_pin(known.view, record.tenant, &record.program) {
+        return Some(place);
+    }
     if let Some(number) = Place::diverted_by(&record.program) {
         let place = known.view.extension(record.tenant, number).and_then(|own| Place::diverted(own, false));
         return place.or_else(|| Place::put_through(number)).map(|place| place.at_step_of(&record.program));

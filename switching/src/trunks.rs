@@ -48,7 +48,7 @@ pub struct Line {
     pub auth: Option<Login>,
     /// How the call is shown there.
     pub(crate) shown: identity::Outside,
-    /// Who is called, as that carrier is told.
+    /// Who is called, as that carrier is told; of a call that it brings, the number here.
     pub(crate) called: String,
     /// What the tenant pays for that.
     pub(crate) charge: Option<Charge>,
@@ -110,8 +110,10 @@ fn to_outside(
     let is_odd = to.number.strip_prefix('+').is_some_and(|digits| {
         !(SHORTEST..=LONGEST).contains(&digits.len()) || !digits.bytes().all(|b| b.is_ascii_digit())
     });
+    // No American area code begins with 0 or 1: those are prefixes there, as in 011.
+    let has_prefix = ["+10", "+11"].iter().any(|start| to.number.starts_with(start));
     // Whatever else stands in it, somebody behind a carrier could read another number.
-    if is_odd {
+    if is_odd || has_prefix {
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }
     let payer = caller.own.map_or("", |own| own.number.as_str());
@@ -299,7 +301,13 @@ pub fn brought(view: &State, source: IpAddr, invite: &Message) -> Option<Brought
     let by_number = trunks().filter_map(|trunk| Some((trunk.brings(called?)?, trunk)));
     let by_number = by_number.max_by_key(|(length, _)| *length).map(|(_, trunk)| trunk);
     let trunk = trunks().find(is_named).or(by_number).or_else(|| trunks().next())?;
-    Some(Brought { line: Arc::new(line(trunk)), call: wanted(view, &trunk.country, invite) })
+    let called = number_here(view, &trunk.country, invite)
+        .map(|(_, number)| number.number.clone())
+        .unwrap_or_default();
+    Some(Brought {
+        line: Arc::new(Line { called, ..line(trunk) }),
+        call: wanted(view, &trunk.country, invite),
+    })
 }
 
 /// The number of somebody here that an INVITE from outside means.

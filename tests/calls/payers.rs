@@ -1,14 +1,13 @@
 //! Each way to outside is on somebody's bill, and his limits count there: callflows, rooms, forwards and transfers.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::carrier::{answered, carrier, deck};
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
-use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-const NET: u8 = 157;
 const MOBILE: &str = "+4917012345678";
 
 fn await_cdr(demo: &Demo, fits: impl Fn(&Value) -> bool) -> Value {
@@ -16,13 +15,11 @@ fn await_cdr(demo: &Demo, fits: impl Fn(&Value) -> bool) -> Value {
 }
 
 /// Each extension can pay one call a day. 600 calls outside at once, 601 after a key, and the room 800 when it opens.
-fn demo(carrier: SocketAddrV4) -> Demo {
-    let demo = Demo::start(NET);
+fn config() -> Value {
     let out = json!({"transfer": {"to": MOBILE}});
     let menu = json!({"menu": {"prompt": "enter-pin", "timeout": "30s"}, "then": {"1": "out"}});
-    let config = json!({
-        "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+4", "per_minute": "0.10", "increments": "60/60"}]}],
-        "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
+    json!({
+        "rate_decks": [deck("retail", "+4", "0.10", "60/60")],
         "tenants": [{
             "name": "acme",
             "account": {"balance": "9.00", "rate_deck": "retail", "spend_limits": {"extension_daily": "0.10"}},
@@ -32,19 +29,15 @@ fn demo(carrier: SocketAddrV4) -> Demo {
             "numbers": [{"number": "600", "to": {"flow": "out"}}, {"number": "601", "to": {"flow": "asks"}},
                         {"number": "800", "to": {"room": "alarm"}}],
         }],
-    });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
-    assert_eq!(code, 200, "{text}");
-    demo
+    })
 }
 
 #[test]
 fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
-    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, 91), 5060);
-    let demo = demo(carrier);
+    let demo = Demo::start(157);
+    let mut outside = carrier(&demo, config());
     let [mut ann, mut ben] =
         ["101", "102"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
 
     let mut out = ann.call("600");
     let mut inc = outside.rings();
@@ -78,6 +71,7 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
         let mut forwarded = ben.call("101");
         ben.expect(&mut forwarded, status);
     }
+    assert_eq!(await_cdr(&demo, |cdr| cdr["cause"] == "class_not_allowed")["from"], "101");
 
     // Ben has money left, and she puts him through.
     let mut put_through = |ben: &mut Phone, number: &str| {
@@ -110,4 +104,42 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
     let refused = await_cdr(&demo, |cdr| cdr["call"] == call["id"] && cdr["to"] == MOBILE);
     assert_eq!([&refused["from"], &refused["cause"]], ["101", "spend_limit"]);
     assert!(!outside.hears("INVITE", Duration::from_millis(100)));
+}
+
+#[test]
+fn limits_refuse_nothing_that_fits_into_them() {
+    let demo = Demo::start(163);
+    let mut config = config();
+    let acme = &mut config["tenants"][0];
+    acme["extensions"] = json!([{"number": "101", "calls": 1}, {"number": "103", "pin": "4711", "asks_pin": true, "calls": 1}]);
+    acme["flows"][1]["steps"] = json!({"menu": {"follow": {"to": [MOBILE, "+4917099999999"]}}});
+    let mut outside = carrier(&demo, config);
+    let [mut ann, mut ben, mut carla] =
+        ["101", "102", "103"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
+
+    // A call that a flow leads outside is one call.
+    let mut out = ann.call("600");
+    answered(&mut outside);
+    ann.expect(&mut out, 200);
+    let said = demo.json(1, &["explain", "call", "--tenant", "acme", "--from", "101", "--to", "600"]);
+    assert!(said.to_string().contains("101 has made 1 of the calls"), "{said}");
+    ann.hang_up(&mut out);
+
+    // Money for one of two numbers rings the first.
+    let mut out = ben.call("601");
+    ben.expect(&mut out, 200);
+    let rings = outside.rung_within(3 * SOON).expect("one of them");
+    assert!(rings.invite.start.contains(MOBILE), "{}", rings.invite.start);
+    outside.reply(&rings.invite, 486, "Busy Here");
+    ben.ended(&out);
+
+    // The next node asks for her PIN too.
+    let mut out = carla.call("+4930777");
+    carla.expect(&mut out, 200);
+    demo.kill(1);
+    carla.turn_to(demo.sip(2));
+    let told = carla.is_told(&out);
+    out.leg.refresh(&told);
+    "4711".chars().for_each(|key| carla.press(&mut out, key));
+    assert!(outside.next(SOON, |message| message.start.starts_with("INVITE sip:+4930777@")).is_some());
 }

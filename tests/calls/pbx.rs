@@ -14,7 +14,7 @@ fn a_pbx_at_an_address_is_a_trunk_and_while_it_is_down_its_calls_go_elsewhere() 
     let demo = Demo::start(NET);
     let at = |host| SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, host), 5060);
     let (carrier, system) = (at(91), at(92));
-    let pbx = json!({"address": system.to_string(), "channels": 2, "when_down": "+447700900123"});
+    let pbx = json!({"address": system.to_string(), "channels": 10, "when_down": "+447700900123"});
     let config = json!({
         "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "from": [carrier.ip().to_string()], "prefixes": ["+"]}],
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
@@ -35,8 +35,21 @@ fn a_pbx_at_an_address_is_a_trunk_and_while_it_is_down_its_calls_go_elsewhere() 
     outside.hang_up(&mut out);
     office.ended(&inc);
 
+    // A PBX that does not know a number is not down.
+    let mut out = outside.call_untried("sip:+442075866662@127.0.0.1");
+    let mut inc = office.rings();
+    office.answer(&mut inc, 404, "Not Found");
+    outside.expect(&mut out, 404);
+
+    for status in [410, 484, 600] {
+        let mut out = office.call_as("+442075866661", "sip:004930123456@acme.example");
+        let mut inc = outside.rings();
+        outside.answer(&mut inc, status, "No");
+        office.expect(&mut out, status);
+    }
+
     // Without a password, and by the number that it names.
-    let mut out = office.call_as("+442075866661", "sip:004930123456@acme.example");
+    let mut out = office.call_as("442075866661", "sip:004930123456@acme.example");
     let mut inc = outside.rings();
     let from = inc.invite.get("From").unwrap_or_default().to_owned();
     assert!(from.contains("sip:+442075866661@"), "{from}");

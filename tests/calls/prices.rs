@@ -85,7 +85,11 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     let (code, _, errors) = demo.cli(1, &["rates", "rollback", "--deck", "retail"]);
     assert_eq!(code, 0, "{errors}");
     await_decision(&demo, &[1, 3], "second");
-    let versions = demo.json(2, &["rates", "versions", "--deck", "second"]);
+    // A rollback right after an import takes back that very one.
+    imported(&demo, "second", "Germany;49;9.00\n", &[]);
+    assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "second"]).0, 0);
+    assert_eq!(demo.json(1, &["rates", "versions", "--deck", "second"])[0]["rows"], 2);
+    let versions = demo.json(1, &["rates", "versions", "--deck", "second"]);
     let states: Vec<&str> =
         versions.as_array().expect("a list").iter().filter_map(|one| one["state"].as_str()).collect();
     assert_eq!(states, ["in_force", "over"]);

@@ -10,6 +10,7 @@
 pub mod baresip;
 pub mod browser;
 pub mod calendars;
+pub mod carrier;
 pub mod demo;
 pub mod mails;
 pub mod menu;

@@ -1,5 +1,7 @@
 //! Imported price lists: versions of rate decks.
 
+use std::time::Duration;
+
 use serde::Deserialize;
 use tandem_record::encode;
 use tandem_state::config::{ConfigChange, RateDeck, RateTable};
@@ -13,7 +15,7 @@ use crate::api::Api;
 use crate::change::{Order, Upload, carry_out};
 use crate::freshness::Freshness;
 use crate::page::List;
-use crate::price_list;
+use crate::price_list::{self, PriceList};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::session::Session;
@@ -39,6 +41,8 @@ pub(crate) struct Import {
 const KEPT: usize = 12;
 /// So much later a list counts that should count at once: by then all nodes have read it.
 const READ_MS: u64 = 1_500;
+/// Another node's cluster time may be so far behind.
+const SKEW_MS: u64 = 100;
 /// Changes that are listed.
 const SHOWN: usize = 1_000;
 
@@ -54,7 +58,7 @@ pub(crate) async fn import(
 ) -> Result<Answer<RateImportView>, Problem> {
     session.operator()?;
     let currency = known(&session.view, &deck)?.currency.clone();
-    let now = api.cluster.now();
+    let (now, is_at_once) = (api.cluster.now(), since.is_none());
     let since = match since.as_deref() {
         None => now.plus_ms(READ_MS),
         Some(text) => parse_rfc3339(text).ok_or_else(|| {
@@ -65,16 +69,17 @@ pub(crate) async fn import(
         return Err(Problem::bad_parameter("since", "is over: calls were charged by another list then"));
     }
     let named: Vec<String> = map.split(',').filter(|pair| !pair.is_empty()).map(str::to_owned).collect();
-    let read = blocking(move || price_list::read(&bytes, &named, &currency).map(Rates::from_iter)).await?;
-    let rates = read.map_err(|why| Problem::invalid("body", why))?;
+    let read = blocking(move || price_list::read(&bytes, &named, &currency)).await?;
+    let PriceList { rates, unread } = read.map_err(|why| Problem::invalid("body", why))?;
     let former = before(&api, &session.view, &deck, since).await?;
     let (rates, view) = blocking(move || {
+        let rates = Rates::from_iter(rates);
         let view = compared(&rates, &former);
         (rates, view)
     })
     .await?;
     let rows = u32::try_from(rates.len()).unwrap_or(u32::MAX);
-    let view = RateImportView { since: crate::time::rfc3339(since), rows, ..view };
+    let view = RateImportView { since: crate::time::rfc3339(since), rows, unread_columns: unread, ..view };
     if dry_run {
         return Ok(session.answer(view));
     }
@@ -84,6 +89,10 @@ pub(crate) async fn import(
     let in_force = session.view.rate_tables(&deck).filter(|table| table.since <= now);
     changes.extend(in_force.skip(KEPT).map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
     let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
+    if is_at_once {
+        // The next call has its prices, and a rollback takes this version back.
+        tokio::time::sleep(Duration::from_millis(since.plus_ms(SKEW_MS).since_ms(api.cluster.now()))).await;
+    }
     Ok(Answer::ok(done.position, view))
 }
 

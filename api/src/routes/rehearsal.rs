@@ -77,6 +77,6 @@ pub(crate) async fn run(
     });
     let (keys, server) = (body.keys.as_str(), body.server.as_deref());
     let told = rehearse(&flow.start, &flow.steps, &Caller { at, keys, unanswered: &|_| unanswered, server });
-    let steps = told.into_iter().map(|Happening { step, what }| StepView { step, found: what }).collect();
+    let steps = told.into_iter().map(|Happening { step, what, .. }| StepView { step, found: what }).collect();
     Ok(session.answer(RehearsalView { steps }))
 }

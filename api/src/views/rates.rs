@@ -25,6 +25,8 @@ pub struct RateImportView {
     pub cheaper: usize,
     /// The first thousand of them.
     pub changes: Vec<PriceChangeView>,
+    /// Headers of the first twenty columns that were not read.
+    pub unread_columns: Vec<String>,
 }
 
 /// The price before and after.

@@ -141,6 +141,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         newest_seen,
         forks: Forks::default(),
         books: Verdict::default(),
+        warnings: Default::default(),
         secrets: Arc::clone(&secrets),
         start,
         log: stores.log.clone(),

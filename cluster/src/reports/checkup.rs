@@ -2,9 +2,11 @@
 //!
 //! Measuring is apart from judging: what makes a finding bad is plain functions.
 
+use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
@@ -52,6 +54,25 @@ impl Finding {
     }
 }
 
+/// What other parts of the node have found wrong, by their checks.
+#[derive(Debug, Default)]
+pub(crate) struct Warnings(Mutex<BTreeMap<&'static str, Finding>>);
+
+impl Warnings {
+    /// See `Cluster::warn`.
+    pub(crate) fn set(&self, check: &'static str, faults: &[String], todo: &str) {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match faults.is_empty() {
+            true => all.remove(check),
+            false => all.insert(check, Finding::bad(check, Level::Warning, faults.join("; "), todo)),
+        };
+    }
+
+    fn all(&self) -> Vec<Finding> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+    }
+}
+
 /// Clocks within this of each other are as good as NTP makes them on a bad day.
 const CLOCK_GOOD_MS: u64 = 500;
 /// Beyond this a node's clock is not believed when cluster time is stepped.
@@ -84,6 +105,7 @@ impl Node {
         found.push(self.lease_finding());
         found.push(self.books.finding());
         found.push(carriers(&view));
+        found.extend(self.warnings.all());
         found.extend(self.shared.refused().map(|why| {
             let todo = "the node asks again by itself: see deploy/runbooks/node-lost.md, step 4";
             Finding::bad("membership", Level::Failure, format!("the cluster refuses this node: {why}"), todo)

@@ -98,6 +98,9 @@ impl End {
         self.carries = carries;
         let checks = plan.ice.is_some();
         self.latch.describe(now_us, Told { described, signals_from, symmetric, checks });
+        if self.latch.seen().is_none() {
+            self.incoming.redirect();
+        }
         self.ice = plan.ice.clone().map(Box::new);
         let payloads = Payloads::new(&plan.payloads);
         if payloads != self.payloads {

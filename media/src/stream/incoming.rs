@@ -40,6 +40,8 @@ pub struct Received {
 pub struct IncomingStream {
     current: Option<Current>,
     candidate: Option<Candidate>,
+    /// The next packet may be of another sender.
+    is_redirected: bool,
     counters: Received,
     /// Lost in counts that have ended.
     lost_before: u64,
@@ -100,6 +102,11 @@ impl IncomingStream {
         verdict
     }
 
+    /// The party is at another address now. That may be another sender with the same SSRC, whose packets are no doubles.
+    pub(crate) fn redirect(&mut self) {
+        self.is_redirected = true;
+    }
+
     /// The party is not to send for now: the pause that follows is no gap.
     pub fn pause(&mut self) {
         self.last_arrival_us = None;
@@ -142,7 +149,8 @@ impl IncomingStream {
     }
 
     fn judge(&mut self, now_us: u64, header: Header) -> Verdict {
-        let Some(current) = &mut self.current else { return Verdict::First };
+        let is_another = std::mem::take(&mut self.is_redirected) && !self.continues(header);
+        let Some(current) = self.current.as_mut().filter(|_| !is_another) else { return Verdict::First };
         if current.ssrc == header.ssrc {
             self.candidate = None;
             return current.sequence.update(header.sequence);
@@ -298,5 +306,16 @@ mod tests {
         stream.pause();
         feed(&mut stream, &[(5000, 1, 3)]);
         assert_eq!(stream.counters(5_000_000).longest_gap_ms, 0);
+    }
+
+    #[test]
+    fn a_second_sender_with_the_ssrc_and_numbers_of_the_first_is_heard_at_once() {
+        let header = |sequence| Header { marker: false, payload_type: 0, sequence, timestamp: 0, ssrc: 7 };
+        let mut stream = IncomingStream::default();
+        for _sender in 0..2 {
+            stream.redirect();
+            let verdicts = [0, 1, 1].map(|sequence| stream.receive(0, header(sequence), 172, 8_000));
+            assert_eq!(verdicts, [Verdict::First, Verdict::Next, Verdict::Duplicate]);
+        }
     }
 }

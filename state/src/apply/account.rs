@@ -114,7 +114,7 @@ impl State {
         let Some(limit) = terms.spend_limits.extension_daily else {
             return (Money(i64::MAX), Refusal::NoCredit);
         };
-        let left = [Initiator::Tenant, Initiator::Stranger].into_iter().fold(limit, |limit, initiator| {
+        let left = [Initiator::Payer, Initiator::Other].into_iter().fold(limit, |limit, initiator| {
             let spent =
                 self.accounts.get(&tenant).map(|account| account.caller(caller, initiator, self.time).spent);
             left(Some(limit), spent, self.exposure(tenant, caller, initiator).reserved)
@@ -136,7 +136,9 @@ impl State {
             let is_free = is_refused || !attempt.is_outbound(direction);
             match (terms, &attempt.charge) {
                 (None, _) => attempt.charge = None,
-                (Some(terms), Some(charge)) if !terms.allow.contains(&charge.class) => {
+                (Some(terms), Some(charge))
+                    if !charge.is_inbound() && !terms.allow.contains(&charge.class) =>
+                {
                     return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
                 }
                 (Some(_), Some(charge))
@@ -155,7 +157,7 @@ impl State {
         let none = Terms::default();
         let terms = terms.unwrap_or(&none);
         self.give_free(former, call);
-        self.admits_strangers(former, call)?;
+        self.admits_others(former, call)?;
         let more = more_by_payer(Some(former), call);
         for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
             if self.block_of(tenant, payer).is_some() {
@@ -216,7 +218,8 @@ impl State {
         let add = |sum: &mut Money| *sum = Money(sum.0.saturating_add(cost.0));
         add(&mut account.day.spent);
         add(&mut account.month.spent);
-        let payer = account.caller_mut(&cdr.from.number, initiator, step.now);
+        let party = if cdr.charge.as_ref().is_some_and(Charge::is_inbound) { &cdr.to } else { &cdr.from };
+        let payer = account.caller_mut(&party.number, initiator, step.now);
         add(&mut payer.spent);
         add(&mut payer.hour.spent);
         self.note_outlay(cdr.tenant, cost);

@@ -157,6 +157,11 @@ impl State {
 
     /// Somebody has come into a room that calls others.
     pub(super) fn call_into(&mut self, step: &mut Step<'_>, call: &Call, room: &Room) {
+        // Those whom the switch has called into this room have nobody else called.
+        let made_for = self.find::<Appointment>(call.tenant, &call.appointment);
+        if !call.appointment.is_empty() && made_for.is_none_or(|one| matches!(one.to, Purpose::Room(_))) {
+            return;
+        }
         let who = self.who_is_served(call).number.clone();
         let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
         let own = self.extension(call.tenant, payer).map(|_| payer.clone());
@@ -173,6 +178,7 @@ impl State {
                 to: Purpose::Room(room.name.clone()),
                 by,
                 is_of_room: true,
+                is_led_on: call.initiator(payer) == Initiator::Other,
                 ..Appointment::default()
             };
             self.have_called(step, call.tenant, one);

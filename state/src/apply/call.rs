@@ -8,6 +8,7 @@ mod check;
 use super::Step;
 use super::account::OF_ALL;
 use crate::bounds::*;
+use crate::config::Appointment;
 use crate::event::{CallFacts, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -35,6 +36,8 @@ impl State {
             return Err(Refusal::Exists(format!("call {}", asked.id)));
         }
         check::program(&asked.program)?;
+        let appointment = asked.program.appointment();
+        let made_for = appointment.and_then(|id| self.find::<Appointment>(asked.tenant, id));
         let call = Call {
             id: asked.id,
             interaction: asked.interaction,
@@ -56,7 +59,9 @@ impl State {
             seat: None,
             tape: None,
             observes: None,
-            appointment: asked.program.appointment().unwrap_or_default().to_owned(),
+            appointment: appointment.unwrap_or_default().to_owned(),
+            is_led_on: made_for.is_some_and(|one| one.is_led_on),
+            outage_ms: 0,
         };
         let change = self.checked(&call, &asked.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, asked.tenant, refusal))?;
@@ -74,7 +79,7 @@ impl State {
             return Err(step.limit_hit(asked.tenant, "calls of one extension", limit));
         }
         if let Some(whose) = call.program.asks_pin_of() {
-            self.try_pin(step, call.tenant, whose)?;
+            self.try_pin(step, call.tenant, whose, &call.from.number)?;
         }
         self.begin_appointment(&call)?;
         step.event(Some(asked.tenant), EventKind::CallCreated(facts(&call)));
@@ -100,8 +105,8 @@ impl State {
             }
         })?;
         let proved = call.program.asks_pin_of().filter(|_| changed.call.program.asks_pin_of().is_none());
-        if let Some((tenant, whose)) = proved.map(|whose| (call.tenant, whose.to_owned())) {
-            self.forget_pin_tries(tenant, &whose);
+        if let Some(whose) = proved.map(str::to_owned) {
+            self.forget_pin_tries(changed.call.tenant, &whose, &changed.call.from.number);
         }
         self.put_changed(step, changed, change.note);
         Ok(Reply::Done)
@@ -126,6 +131,7 @@ impl State {
         if let Some(note) = change.note {
             step.event(Some(call.tenant), noted(note, facts(&call)));
         }
+        self.watch_barred_attempts(step, &call);
         self.hear_of_carriers(step, &call);
         self.put_call(call);
         Ok(Reply::Ended(self.finish_call(step, id, None)))
@@ -201,6 +207,7 @@ impl State {
             step.event(Some(changed.call.tenant), noted(note, facts(&changed.call)));
         }
         self.watch_calls(step, &changed.call);
+        self.watch_barred_attempts(step, &changed.call);
         self.hear_of_carriers(step, &changed.call);
         let mut call = changed.call;
         self.follow_queue(step, &mut call);

@@ -72,7 +72,8 @@ impl State {
             if let Some((answer, least)) = attempt.answer.zip(expected.answers_after) {
                 service.plausible.add(answer.since_ms(attempt.start) >= least.0);
             }
-            if let Some(quality) = attempt.quality {
+            // A call without sound has no score.
+            if let Some(quality) = attempt.quality.filter(|quality| quality.mos_x100 > 0) {
                 let mos = smoothed(service.mos_x100.into(), quality.mos_x100.into());
                 service.mos_x100 = u16::try_from(mos).unwrap_or(u16::MAX);
             }
@@ -257,5 +258,18 @@ mod tests {
         assert_eq!(found(expected), Some(Shortcoming::PoorSound));
         let expected = Expected { rings_within: Some("800ms".parse().unwrap()), ..Expected::default() };
         assert_eq!(found(expected), Some(Shortcoming::SlowToRing));
+    }
+
+    #[test]
+    fn a_call_without_sound_does_not_lower_a_carriers_score() {
+        let mut state = expecting(Expected::default());
+        for (id, mos_x100) in [(10, 400), (20, 0)] {
+            let quality = Some(Quality { mos_x100, ..Quality::default() });
+            let mut one = Attempt { trunk: "first".into(), quality, ..attempt(1) };
+            one.carrier().unwrap().rang_ms = Some(800);
+            run(&mut state, propose(1, 100 + id, create_paid(id, one)));
+            run(&mut state, propose(1, 101 + id, end_call(id.into(), CallChange::default())));
+        }
+        assert_eq!(state.service("first").mos_x100, 400);
     }
 }

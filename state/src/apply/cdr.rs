@@ -56,7 +56,7 @@ impl State {
             self.hear_of_the_end(step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
             last = cdr.cause;
-            self.settle(step, &mut cdr, call.initiator());
+            self.settle(step, &mut cdr, call.initiator(call.payer(attempt)));
             step.effects.push(Effect::Cdr(Box::new(cdr)));
         }
         step.event(Some(call.tenant), EventKind::CallEnded(facts(&call), last));

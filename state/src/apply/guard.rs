@@ -1,6 +1,6 @@
 //! Extensions that do outside what a person hardly does, and a stolen password does: they are told, and then blocked.
 //!
-//! A blocked extension still reaches colleagues and help. Calls that strangers set off have the same limits, counted apart:
+//! A blocked extension still reaches colleagues and help. Calls that others set off have the same limits, counted apart:
 //! more of them are refused until their window is over, and nobody is blocked for them (decision 0044).
 
 use std::collections::BTreeSet;
@@ -8,10 +8,11 @@ use std::collections::BTreeSet;
 use super::account::more_by_payer;
 use super::{Effect, Step};
 use crate::bounds::*;
+use crate::config::{Number, NumberTarget, Pbx};
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::money::Money;
-use crate::number_class::country;
+use crate::number_class::{NumberClass, country};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::records::*;
 use crate::tables::State;
@@ -50,12 +51,15 @@ impl State {
         self.accounts.get(&tenant)?.callers.get(number)?.blocked
     }
 
-    /// Refuses a change by which strangers' calls would pass a limit.
-    pub(super) fn admits_strangers(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
-        if call.initiator() == Initiator::Tenant {
+    /// Refuses a change by which the calls that others set off would pass a limit.
+    pub(super) fn admits_others(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+        let is_others = |payer: &str| call.initiator(payer) == Initiator::Other;
+        if !call.attempts.values().any(|one| one.charge.is_some() && is_others(call.payer(one))) {
             return Ok(());
         }
-        for Growth { payer, gauges, .. } in self.growth(Some(former), call) {
+        for Growth { payer, gauges, .. } in
+            self.growth(Some(former), call).iter().filter(|one| is_others(&one.payer))
+        {
             if let Some(passed) = gauges.iter().find(|gauge| gauge.after() > gauge.limit) {
                 return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.of.words())));
             }
@@ -67,10 +71,10 @@ impl State {
     pub(super) fn watch_calls(&mut self, step: &mut Step<'_>, call: &Call) {
         for Growth { payer, calls, countries, gauges } in self.growth(self.calls.get(&call.id), call) {
             let Some(account) = self.accounts.get_mut(&call.tenant) else { return };
-            let known = account.caller_mut(&payer, call.initiator(), step.now);
+            let known = account.caller_mut(&payer, call.initiator(&payer), step.now);
             known.calls = known.calls.saturating_add(calls);
             known.countries = known.countries.saturating_add(count(countries.len()));
-            if call.initiator() == Initiator::Tenant {
+            if call.initiator(&payer) == Initiator::Payer {
                 gauges.into_iter().for_each(|gauge| judge(step, (call.tenant, &payer), known, gauge));
             }
             account.countries.extend(countries.into_iter().map(|country| (country, ())));
@@ -82,10 +86,34 @@ impl State {
         let pays = self.tenant(tenant).is_some_and(|config| config.account.is_some());
         let is_watched = pays && self.extension(tenant, caller).is_some();
         let Some(account) = self.accounts.get_mut(&tenant).filter(|_| is_watched) else { return };
-        let known = account.caller_mut(caller, Initiator::Tenant, step.now);
+        let known = account.caller_mut(caller, Initiator::Payer, step.now);
         let (before, limit) = (known.barred.into(), BARRED_PER_MINUTE.into());
         known.barred = known.barred.saturating_add(1);
         judge(step, (tenant, caller), known, Gauge { of: Suspicion::BarredNumbers, before, more: 1, limit });
+    }
+
+    /// The same by a transfer or an appointment. Usual numbers don't count: a callflow may ring them for a phone that may not call outside.
+    pub(super) fn watch_barred_attempts(&mut self, step: &mut Step<'_>, call: &Call) {
+        let is_barred =
+            |one: &&Attempt| one.end.as_ref().is_some_and(|end| end.cause == Cause::ClassNotAllowed);
+        for attempt in call.attempts.values().filter(is_barred) {
+            let is_known =
+                self.calls.get(&call.id).is_some_and(|former| former.attempts.contains_key(&attempt.number));
+            let is_usual = NumberClass::USUAL.contains(&NumberClass::of(&attempt.to.number, None, ""));
+            let payer = call.payer(attempt);
+            if !is_known && !is_usual && call.initiator(payer) == Initiator::Payer {
+                self.watch_barred(step, call.tenant, payer);
+            }
+        }
+    }
+
+    /// The PBX that has this extension or number.
+    fn pbx_at(&self, tenant: TenantId, payer: &str) -> Option<&Pbx> {
+        let extension = match self.find::<Number>(tenant, payer).map(|number| &number.to) {
+            Some(NumberTarget::Extension(extension)) => extension,
+            _ => payer,
+        };
+        self.extension(tenant, extension)?.pbx.as_deref()
     }
 
     fn growth(&self, former: Option<&Call>, call: &Call) -> Vec<Growth> {
@@ -94,16 +122,17 @@ impl State {
         // One that has ended when the log hears of it was refused, and rang nobody.
         let is_begun = |attempt: &&Attempt| {
             let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
-            is_new && attempt.charge.is_some() && attempt.end.is_none()
+            is_new && attempt.charge.is_some() && attempt.end.is_none() && !attempt.is_inbound_charge()
         };
         let of_payer = |(payer, more): (&str, Exposure)| {
+            let guard = self.pbx_at(call.tenant, payer).map_or(guard, |pbx| pbx.guard_within(guard));
             let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
             let calls = count(begun.clone().count());
             let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
             let countries: BTreeSet<String> =
                 countries.filter(|one| !account.countries.contains_key(one)).collect();
-            let known = account.caller(payer, call.initiator(), self.time);
-            let up = self.exposure(call.tenant, payer, call.initiator());
+            let known = account.caller(payer, call.initiator(payer), self.time);
+            let up = self.exposure(call.tenant, payer, call.initiator(payer));
             let cost = known.hour.spent.0.saturating_add(up.reserved.0);
             let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE).into();
             let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES).into();
@@ -151,13 +180,11 @@ impl State {
         for Periods { tenant, day_ends, month_ends, month_begins } in periods {
             let Some(account) = self.accounts.get_mut(tenant) else { continue };
             if account.day.ends <= now && account.day.ends > ClusterTime(0) {
-                account.led_on.clear();
-                account.callers = (account.callers.iter())
-                    .filter(|(_, caller)| caller.blocked.is_some())
-                    .map(|(number, caller)| {
-                        (number.clone(), Caller { blocked: caller.blocked, ..Caller::default() })
-                    })
-                    .collect();
+                for callers in [&mut account.callers, &mut account.led_on] {
+                    let kept = callers.iter().filter(|(_, one)| one.blocked.is_some() || one.hour.ends > now);
+                    let anew = |one: &Caller| Caller { spent: Money(0), countries: 0, ..*one };
+                    *callers = kept.map(|(number, one)| (number.clone(), anew(one))).collect();
+                }
             }
             account.day.turn(now, *day_ends);
             let (begun, ends) = (account.month_begins, account.month.ends);
@@ -291,6 +318,7 @@ mod tests {
         run_at(&mut state, 40_000, propose(1, 83, open(50_000, 90_000)));
         assert_eq!(spent(&state), [0, 1, 0]);
         assert!(state.block_of(ACME, "101").is_some());
+        assert_eq!(state.accounts[&ACME].callers["101"].hour.spent, Money(100_000), "its hour goes on");
         // Another node's word of the same day comes late.
         run_at(&mut state, 41_000, propose(1, 84, open(50_001, 90_000)));
         assert_eq!(state.accounts[&ACME].day.ends, ClusterTime(50_000));
@@ -370,6 +398,46 @@ mod tests {
             assert_eq!(forwarded(80_000, 8).is_some(), passes_later, "{guard}");
             let own = create_paid(9, paid_attempt(&state, "+4930", 60));
             assert_eq!(alerts(&mut state, 80_000, own).as_deref(), Some(""), "{guard}");
+        }
+    }
+
+    #[test]
+    fn a_colleague_has_nobody_blocked_by_calling_his_forward() {
+        let mut state = guarded(r#"{"calls_per_minute":3}"#);
+        let one = Attempt { by: Some(party("102")), ..paid_attempt(&state, "+4930", 60) };
+        let told: Vec<_> =
+            (3..=7).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
+        assert_eq!(told, [""; 3]);
+    }
+
+    #[test]
+    fn a_pbx_begins_more_calls_by_its_channels_or_its_own_guard() {
+        for (pbx, most) in [
+            (r#"{"channels":2}"#, 30),
+            (r#"{"channels":20}"#, 60),
+            (r#"{"guard":{"calls_per_minute":45}}"#, 45),
+        ] {
+            let mut state = paying("100.00");
+            let pbx = serde_json::from_str(pbx).unwrap();
+            state.put_resource(ACME, crate::config::Extension { pbx, ..extension("101") });
+            assert_eq!(calls(&mut state, (0..70).map(|n| format!("+4930{n:04}"))).1, most);
+        }
+    }
+
+    #[test]
+    fn dear_numbers_that_are_tried_by_transfers_count_once_each() {
+        for (to, tries, is_blocked) in
+            [("+881631000000", 9, false), ("+881631000000", 10, true), ("+4930123", 10, false)]
+        {
+            let mut state = paying("100.00");
+            let end = Some(AttemptEnd { at: ClusterTime(10_000), cause: Cause::ClassNotAllowed });
+            let barred = |number: u32| Attempt { to: party(to), end: end.clone(), ..attempt(number + 2) };
+            let change =
+                |tries| CallChange { attempts: (0..tries).map(barred).collect(), ..CallChange::default() };
+            for command in [create_call(1), checkpoint(1, change(5)), end_call(1, change(tries))] {
+                alerts(&mut state, 10_000, command).unwrap();
+            }
+            assert_eq!(state.block_of(ACME, "101").is_some(), is_blocked, "{to}, {tries} times");
         }
     }
 }

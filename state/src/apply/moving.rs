@@ -38,7 +38,7 @@ impl State {
             match others.or_else(|| self.least(&heirs, node)).filter(|_| is_movable) {
                 Some(to) => {
                     *heirs.entry(to).or_default() += 1;
-                    self.move_call(step, id, to, is_proven);
+                    self.move_call(step, id, to, at, is_proven);
                 }
                 None if is_movable && can_wait => {}
                 None => {
@@ -68,7 +68,7 @@ impl State {
                 self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
             } else {
                 // Of a lease that was begun anew the former process is gone.
-                self.move_call(step, id, node.id, lease.last_renewal == 0);
+                self.move_call(step, id, node.id, lost, lease.last_renewal == 0);
             }
         }
     }
@@ -172,7 +172,7 @@ impl State {
             changed.call.invite = None;
         }
         self.put_changed(step, changed, change.note);
-        self.move_call(step, id, to, true);
+        self.move_call(step, id, to, step.now, true);
         Ok(Reply::Done)
     }
 
@@ -190,10 +190,13 @@ impl State {
         Ok(Reply::Done)
     }
 
-    fn move_call(&mut self, step: &mut Step<'_>, id: CallId, to: NodeId, is_proven: bool) {
+    fn move_call(&mut self, step: &mut Step<'_>, id: CallId, to: NodeId, lost: ClusterTime, is_proven: bool) {
         let Some(mut call) = self.calls.get(&id).cloned() else { return };
         let from = std::mem::replace(&mut call.owner, to);
         call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
+        if self.apply_version > FIRST_APPLY_VERSION {
+            call.outage_ms = step.now.since_ms(lost);
+        }
         let moved = Move { from, epoch: call.epoch, is_proven };
         let tenant = call.tenant;
         step.event(Some(tenant), EventKind::CallMoved(facts(&call), moved));

@@ -1,7 +1,7 @@
 //! PINs that people type at phones: who guesses is stopped, from however many phones and at whichever nodes he tries.
 
 use super::Step;
-use crate::config::{Extension, Room};
+use crate::config::Room;
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::Refusal;
@@ -12,18 +12,25 @@ use crate::tables::State;
 const TRIES_MAX: u32 = 5;
 
 impl State {
+    /// Whether the PIN of an extension was tried too often, for a call from this one.
+    pub fn is_pin_locked(&self, tenant: TenantId, whose: &str, from: &str) -> bool {
+        let own = self.extension(tenant, whose);
+        let guesses = own.map(|own| if whose == from { own.guesses } else { own.guesses_elsewhere });
+        guesses.is_some_and(|guesses| guesses.at(self.time) >= TRIES_MAX)
+    }
+
     /// Somebody is about to be asked for the PIN of this extension.
     pub(super) fn try_pin(
         &mut self,
         step: &mut Step<'_>,
         tenant: TenantId,
         whose: &str,
+        from: &str,
     ) -> Result<(), Refusal> {
-        let Some(own) = self.extension(tenant, whose).cloned() else { return Ok(()) };
-        if own.guesses.at(step.now) >= TRIES_MAX {
+        if self.is_pin_locked(tenant, whose, from) {
             return Err(step.limit_hit(tenant, &format!("tries of the PIN of {whose}"), TRIES_MAX));
         }
-        self.put_resource(tenant, Extension { guesses: own.guesses.and_one(step.now), ..own });
+        self.change_pin_tries(tenant, whose, from, |guesses| guesses.and_one(step.now));
         Ok(())
     }
 
@@ -46,16 +53,27 @@ impl State {
     }
 
     /// The PIN of this extension was right.
-    pub(super) fn forget_pin_tries(&mut self, tenant: TenantId, whose: &str) {
-        if let Some(own) = self.extension(tenant, whose).cloned() {
-            self.put_resource(tenant, Extension { guesses: Guesses::default(), ..own });
-        }
+    pub(super) fn forget_pin_tries(&mut self, tenant: TenantId, whose: &str, from: &str) {
+        self.change_pin_tries(tenant, whose, from, |_| Guesses::default());
+    }
+
+    fn change_pin_tries(
+        &mut self,
+        tenant: TenantId,
+        whose: &str,
+        from: &str,
+        change: impl FnOnce(Guesses) -> Guesses,
+    ) {
+        let Some(mut own) = self.extension(tenant, whose).cloned() else { return };
+        let guesses = if whose == from { &mut own.guesses } else { &mut own.guesses_elsewhere };
+        *guesses = change(*guesses);
+        self.put_resource(tenant, own);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::config::{ConfigChange, Secret};
+    use crate::config::{ConfigChange, Extension, Secret};
     use crate::fixture::*;
     use crate::outcome::Refusal;
     use crate::{CallChange, Command, NewCall, Program, StepKind};
@@ -112,12 +130,13 @@ mod tests {
             "{refused:?}"
         );
         assert!(refused.events.iter().any(|event| matches!(event.kind, EventKind::LimitHit(_))));
+        assert_eq!(["103", "102"].map(|from| state.is_pin_locked(TenantId(1), "102", from)), [true, false]);
         let later = 2_000 + Guesses::WITHIN_MS + 1;
         assert!(call(&mut state, 7, later).0);
-        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses.count, 1);
+        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses_elsewhere.count, 1);
         at(&mut state, later, asks(8));
         let program = Some(program("+442079460000"));
         at(&mut state, later, checkpoint(8, CallChange { program, ..CallChange::default() }));
-        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses.count, 0, "he knows it");
+        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses_elsewhere.count, 0, "he knows it");
     }
 }

@@ -48,7 +48,7 @@ impl State {
             let seat = Seat { room, since: step.now, moderates, muted, locks: false };
             tell_room(step, call, &seat.room, RoomStep::Entered);
             call.seat = Some(seat);
-            if let Some(room) = settings.filter(|_| others == 0 && call.appointment.is_empty()) {
+            if let Some(room) = settings.filter(|_| others == 0) {
                 self.call_into(step, call, &room);
             }
         }

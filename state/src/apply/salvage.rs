@@ -25,7 +25,7 @@ impl State {
         let mut cdr = Cdr { from: cut_party(&cdr.from), to: cut_party(&cdr.to), ..cdr.clone() };
         // The call took place, and nobody has paid it here.
         if self.accounts.contains_key(&cdr.tenant) {
-            self.settle(step, &mut cdr, Initiator::Tenant);
+            self.settle(step, &mut cdr, Initiator::Payer);
         }
         step.effects.push(Effect::Cdr(Box::new(cdr)));
         Ok(Reply::Done)

@@ -47,7 +47,7 @@ pub struct Account {
     /// How often its calls were rated anew.
     #[n(11)]
     pub corrected: u64,
-    /// As `callers`, for calls that strangers set off, by the number that pays. None of these is ever blocked.
+    /// As `callers`, for calls that others set off, by the number that pays. None of these is ever blocked.
     #[n(12)]
     pub led_on: OrdMap<String, Caller>,
 }
@@ -55,13 +55,13 @@ pub struct Account {
 impl Account {
     /// The counts of a number as they are then.
     pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> Caller {
-        let all = if initiator == Initiator::Tenant { &self.callers } else { &self.led_on };
+        let all = if initiator == Initiator::Payer { &self.callers } else { &self.led_on };
         all.get(number).copied().unwrap_or_default().at(now)
     }
 
     /// The same, to count on.
     pub(crate) fn caller_mut(&mut self, number: &str, initiator: Initiator, now: ClusterTime) -> &mut Caller {
-        let all = if initiator == Initiator::Tenant { &mut self.callers } else { &mut self.led_on };
+        let all = if initiator == Initiator::Payer { &mut self.callers } else { &mut self.led_on };
         let caller = all.entry(number.to_owned()).or_default();
         *caller = caller.at(now);
         caller

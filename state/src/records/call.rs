@@ -261,6 +261,12 @@ pub struct Call {
     /// The switch made it itself, for this appointment; empty: it did not.
     #[n(21, since = 2)]
     pub appointment: String,
+    /// See [`Appointment::is_led_on`].
+    #[n(22, since = 2)]
+    pub is_led_on: bool,
+    /// For so long no node held a lease for it, before its owner got it.
+    #[n(23, since = 2)]
+    pub outage_ms: u64,
 }
 
 /// The callflow of a call that the switch makes itself, before somebody answers. Its step is called by the appointment.
@@ -284,13 +290,13 @@ impl Program {
     }
 }
 
-/// The side that sets a call off. The fraud guard counts the two apart, so that no stranger can have an extension blocked.
+/// The party that sets a paid call off. The fraud guard counts the two apart, so that nobody can have another one blocked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Initiator {
-    /// A phone or a program of the tenant.
-    Tenant,
-    /// A caller from outside, who is led on or called back.
-    Stranger,
+    /// The extension that pays for it.
+    Payer,
+    /// A colleague or a caller from outside, who is led on or called back.
+    Other,
 }
 
 impl Call {
@@ -299,10 +305,10 @@ impl Call {
         self.appointment.starts_with(Appointment::IN_QUEUE)
     }
 
-    /// Whether the tenant's people set it off, or a stranger.
-    pub(crate) fn initiator(&self) -> Initiator {
-        let is_stranger = self.direction == CallDirection::Inbound || self.is_callback();
-        if is_stranger { Initiator::Stranger } else { Initiator::Tenant }
+    /// Whether the number that pays has begun this call itself.
+    pub(crate) fn initiator(&self, payer: &str) -> Initiator {
+        let is_others = self.direction == CallDirection::Inbound || self.is_callback() || self.is_led_on;
+        if is_others || payer != self.from.number { Initiator::Other } else { Initiator::Payer }
     }
 
     /// It is in a callflow: nobody has taken it yet.

@@ -87,6 +87,11 @@ impl Charge {
         self.tariff.sum(sum + i128::from(per_minute.0) * i128::from(paid - counted))
     }
 
+    /// The number that is called pays it.
+    pub fn is_inbound(&self) -> bool {
+        self.class == NumberClass::Inbound
+    }
+
     /// Who else pays, from the tenant's own reseller upwards.
     pub fn levels(&self) -> impl Iterator<Item = &Resold> {
         std::iter::successors(self.resold.as_deref(), |below| below.charge.resold.as_deref())
@@ -113,6 +118,11 @@ impl Charge {
 }
 
 impl Attempt {
+    /// It stands for the whole of a call from outside, at the price of the number that was called.
+    pub fn is_inbound_charge(&self) -> bool {
+        self.charge.as_ref().is_some_and(Charge::is_inbound)
+    }
+
     /// In a call of this direction it leads to outside.
     pub(crate) fn is_outbound(&self, of: CallDirection) -> bool {
         let is_call_out = of == CallDirection::Outbound || self.by.is_some();
@@ -169,7 +179,8 @@ impl Call {
         self.attempts.values().filter_map(|attempt| {
             let charge = attempt.charge.as_ref()?;
             let reserved = attempt.set_aside(charge, charge.paid_s);
-            Some((self.payer(attempt), Exposure { calls: attempt.end.is_none().into(), reserved }))
+            let is_way_out = attempt.end.is_none() && !charge.is_inbound();
+            Some((self.payer(attempt), Exposure { calls: is_way_out.into(), reserved }))
         })
     }
 
@@ -182,9 +193,11 @@ impl Call {
         })
     }
 
-    /// Who makes this attempt, and pays for it.
+    /// The number that pays for this attempt.
     pub(crate) fn payer<'a>(&'a self, attempt: &'a Attempt) -> &'a str {
-        &attempt.by.as_ref().unwrap_or(&self.from).number
+        let party =
+            if attempt.is_inbound_charge() { &attempt.to } else { attempt.by.as_ref().unwrap_or(&self.from) };
+        &party.number
     }
 }
 

@@ -53,6 +53,10 @@ pub struct Appointment {
     #[n(10)]
     #[serde(skip)]
     pub is_of_room: bool,
+    /// Its maker has not asked for it: he led somebody else's call into that room.
+    #[n(11)]
+    #[serde(skip)]
+    pub is_led_on: bool,
 }
 
 /// Where somebody is put through whom the switch has called.

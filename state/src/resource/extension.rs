@@ -111,10 +111,14 @@ pub struct Extension {
     #[n(23, since = 2)]
     #[serde(skip)]
     pub busy_until: ClusterTime,
-    /// Calls that wanted its PIN, and had none that was right.
+    /// Its own calls that wanted its PIN, and had none that was right.
     #[n(24, since = 2)]
     #[serde(skip)]
     pub guesses: crate::records::Guesses,
+    /// The same of calls from other phones. Those can't lock its own.
+    #[n(25, since = 2)]
+    #[serde(skip)]
+    pub guesses_elsewhere: crate::records::Guesses,
 }
 
 /// In [`Extension::refuses`]: whoever shows no number.
@@ -285,7 +289,7 @@ impl Resource for Extension {
     fn keeps(&mut self, former: &Extension) {
         // Who has forgotten it gets another one.
         if self.pin == former.pin {
-            self.guesses = former.guesses;
+            (self.guesses, self.guesses_elsewhere) = (former.guesses, former.guesses_elsewhere);
         }
     }
 

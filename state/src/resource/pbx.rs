@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use tandem_record::Record;
 use utoipa::ToSchema;
 
+use super::terms::{Guard, is_default};
 use super::{Unfit, e164};
+use crate::bounds::CALLS_PER_MINUTE;
 
 /// What is known of a customer's telephone system (PBX). Numbers that lead to its extension are its own: it is told which one was called,
 /// and may show any of them.
@@ -24,20 +26,39 @@ pub struct Pbx {
     pub channels: Option<u32>,
     /// So many more are taken, for a quarter of an hour.
     #[n(3)]
-    #[serde(skip_serializing_if = "is_none")]
+    #[serde(skip_serializing_if = "is_default")]
     pub burst: u32,
     /// The number outside to which its calls go while it can't be reached.
     #[n(4)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub when_down: String,
+    /// When it is taken for stolen; what is left out is as in its tenant's `guard`.
+    #[n(5)]
+    #[serde(skip_serializing_if = "is_default")]
+    pub guard: Guard,
 }
 
-fn is_none(count: &u32) -> bool {
-    *count == 0
-}
+/// Calls that a busy office begins on one channel in a minute.
+const CALLS_PER_CHANNEL: u32 = 3;
 
 impl Pbx {
+    /// Its limits, in a tenant whose phones have these.
+    pub(crate) fn guard_within(&self, of_phones: Guard) -> Guard {
+        let by_channels = self.channels.unwrap_or(0).saturating_mul(CALLS_PER_CHANNEL).max(CALLS_PER_MINUTE);
+        Guard {
+            calls_per_minute: self
+                .guard
+                .calls_per_minute
+                .or(of_phones.calls_per_minute)
+                .or(Some(by_channels)),
+            new_countries: self.guard.new_countries.or(of_phones.new_countries),
+            calls_at_once: self.guard.calls_at_once.or(of_phones.calls_at_once),
+            cost_per_hour: self.guard.cost_per_hour.or(of_phones.cost_per_hour),
+        }
+    }
+
     pub(super) fn check(&self) -> Result<(), Unfit> {
+        self.guard.check("pbx")?;
         if !self.address.is_empty() && self.listens_at().is_none() {
             return Err(Unfit::new("pbx", "has an address that is not like 203.0.113.7:5060"));
         }

@@ -76,7 +76,7 @@ impl Markup {
 const HUNDRED: i128 = 100_000_000;
 
 /// A row of a price list.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Rate {
     /// How the numbers begin, such as `+4490`.

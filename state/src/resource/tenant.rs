@@ -134,6 +134,9 @@ impl Resource for Tenant {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
             return Err(Unfit::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
+        if self.domain.is_empty() {
+            return Err(Unfit::new("domain", "is missing: a new tenant needs one, such as acme.example"));
+        }
         if !is_host(&self.domain) {
             return Err(Unfit::new("domain", "is no host name in lower case, such as acme.example"));
         }

@@ -53,6 +53,10 @@ pub struct Terms {
     #[n(9)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invoices: Option<Billing>,
+    /// The price list for calls that carriers bring, by the tenant's number that is called. A number without a price is free.
+    #[n(10)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inbound_rate_deck: Option<String>,
 }
 
 /// What stands on a tenant's invoices.
@@ -121,11 +125,26 @@ pub struct Guard {
     pub cost_per_hour: Option<Money>,
 }
 
+impl Guard {
+    pub(super) fn check(self, field: &'static str) -> Result<(), Unfit> {
+        let Guard { calls_per_minute, new_countries, calls_at_once, cost_per_hour } = self;
+        if [calls_per_minute, new_countries, calls_at_once].contains(&Some(0))
+            || cost_per_hour.is_some_and(|cost| cost <= Money(0))
+        {
+            return Err(Unfit::new(
+                field,
+                "has a guard that blocks who does nothing: to forbid calls to outside, allow none",
+            ));
+        }
+        Ok(())
+    }
+}
+
 fn usual() -> Vec<NumberClass> {
     NumberClass::USUAL.to_vec()
 }
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
@@ -141,6 +160,7 @@ impl Default for Terms {
             warn_below: None,
             plans: Vec::new(),
             invoices: None,
+            inbound_rate_deck: None,
         }
     }
 }
@@ -158,11 +178,11 @@ impl Terms {
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
             return unfit("has a spend limit below zero");
         }
-        let Guard { calls_per_minute, new_countries, calls_at_once, cost_per_hour } = self.guard;
-        if [calls_per_minute, new_countries, calls_at_once].contains(&Some(0))
-            || cost_per_hour.is_some_and(|cost| cost <= Money(0))
-        {
-            return unfit("has a guard that blocks who does nothing: to forbid calls to outside, allow none");
+        self.guard.check("account")?;
+        if self.allow.contains(&NumberClass::Inbound) {
+            return unfit(
+                "allows `inbound`, which nobody dials: such calls have their prices in `inbound_rate_deck`",
+            );
         }
         if self
             .plans
@@ -180,10 +200,14 @@ impl Terms {
         if email.is_empty() { Ok(()) } else { check_email("account", email) }
     }
 
+    fn decks(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.rate_deck).chain(&self.inbound_rate_deck)
+    }
+
     /// What they name.
     pub(super) fn refers_to(&self) -> impl Iterator<Item = Reference> {
         let to = |kind, key: &String| Reference { kind, key: key.clone() };
-        let deck = std::iter::once(to(Kind::RateDeck, &self.rate_deck));
+        let deck = self.decks().map(move |deck| to(Kind::RateDeck, deck));
         let plans = self.plans.iter().map(move |plan| to(Kind::Plan, plan));
         let issuer = self.invoices.iter().map(move |invoices| to(Kind::Issuer, &invoices.issuer));
         deck.chain(plans).chain(issuer)
@@ -191,10 +215,10 @@ impl Terms {
 
     /// Whether everything is in the tenant's currency, and no two plans have free minutes.
     pub(super) fn goes_with(&self, state: &State, currency: &str) -> Result<(), Unfit> {
-        let deck = state.find::<RateDeck>(TenantId::PROVIDER, &self.rate_deck);
+        let mut decks = self.decks().filter_map(|name| state.find::<RateDeck>(TenantId::PROVIDER, name));
         let plans = || self.plans.iter().filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
         let unfit = |why: String| Err(Unfit::new("account", why));
-        if let Some(deck) = deck.filter(|deck| deck.currency != currency) {
+        if let Some(deck) = decks.find(|deck| deck.currency != currency) {
             return unfit(format!("has a rate deck in {}", deck.currency));
         }
         if let Some(plan) = plans().find(|plan| plan.currency != currency) {

@@ -211,7 +211,7 @@ impl Resource for Trunk {
         },
         Figure {
             name: "answered_percent",
-            what: "Of the last 20 that it took, how many were answered.",
+            what: "Of the last 20 that it took, how many were answered; 100 before the first.",
             count: |state, _, name| state.service(name).answered.percent(),
         },
         Figure {

@@ -308,7 +308,7 @@ impl State {
         for (payer, one) in call.payments().filter(|(_, one)| *one != Exposure::default()) {
             let usage = self.usage.entry(call.tenant).or_default();
             usage.reserved = Money(usage.reserved.0.saturating_add(one.reserved.0.saturating_mul(sign)));
-            let row = (call.tenant, payer.to_owned(), call.initiator());
+            let row = (call.tenant, payer.to_owned(), call.initiator(payer));
             let sum = self.set_aside.remove(&row).unwrap_or_default().with(one, sign);
             if sum != Exposure::default() {
                 self.set_aside.insert(row, sum);
@@ -381,12 +381,12 @@ impl State {
 /// whatever number that shows.
 fn makers(call: &Call) -> impl Iterator<Item = &str> {
     let is_made = call.direction != CallDirection::Inbound && !call.is_callback();
-    let caller = is_made.then_some(&call.from);
     let open = call.attempts.values().filter(|attempt| attempt.end.is_none());
-    caller
-        .into_iter()
-        .chain(open.filter_map(|attempt| attempt.by.as_ref()))
-        .map(|party| party.number.as_str())
+    let leading = open.filter_map(|attempt| Some(attempt.by.as_ref()?.number.as_str()));
+    // An extension's call that a callflow leads to outside is still one call.
+    let is_led_out =
+        call.direction == CallDirection::Internal && leading.clone().any(|by| by == call.from.number);
+    (is_made && !is_led_out).then_some(call.from.number.as_str()).into_iter().chain(leading)
 }
 
 /// A caller's leg by its Call-ID.

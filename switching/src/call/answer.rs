@@ -52,7 +52,7 @@ impl Call {
         if self.running.is_some() {
             self.take_from_flow(now, id);
         }
-        self.attempt.answer.get_or_insert(now.cluster);
+        self.answer_attempt(now);
         self.phase = Phase::Answering { winner: id };
         self.leave_dial(now, Some(id), Cause::AnsweredElsewhere);
         let Some(description) = self.leg(id).and_then(|leg| leg.media.remote.clone()) else {

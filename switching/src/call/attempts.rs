@@ -99,17 +99,31 @@ impl Call {
         }
     }
 
-    /// Ends all that answered, with the call.
-    pub(super) fn end_all_talks(&mut self, at: ClusterTime) {
-        let all = self.tries.iter_mut().chain([&mut self.attempt]);
-        for attempt in all.filter(|attempt| attempt.answer.is_some()) {
-            attempt.end.get_or_insert(AttemptEnd { at, cause: Cause::NormalClearing });
+    /// Ends all that answered, with the call. The CDRs that cost money say why.
+    pub(super) fn end_all_talks(&mut self, at: ClusterTime, cause: Cause) {
+        for attempt in
+            self.attempts_mut().filter(|attempt| attempt.answer.is_some() || attempt.is_inbound_charge())
+        {
+            let cause = if attempt.charge.is_some() { cause } else { Cause::NormalClearing };
+            attempt.end.get_or_insert(AttemptEnd { at, cause });
+        }
+    }
+
+    /// The present attempt is answered, and so is the caller.
+    pub(super) fn answer_attempt(&mut self, now: Now) {
+        for attempt in self.inbound.as_deref_mut().into_iter().chain([&mut self.attempt]) {
+            attempt.answer.get_or_insert(now.cluster);
         }
     }
 
     /// Those that become CDRs.
     pub(super) fn attempts(&self) -> impl Iterator<Item = &Attempt> {
-        self.tries.iter().chain([&self.attempt]).filter(|attempt| attempt.number != UNNUMBERED)
+        let all = self.tries.iter().chain([&self.attempt]).chain(self.inbound.as_deref());
+        all.filter(|attempt| attempt.number != UNNUMBERED)
+    }
+
+    pub(super) fn attempts_mut(&mut self) -> impl Iterator<Item = &mut Attempt> {
+        self.tries.iter_mut().chain([&mut self.attempt]).chain(self.inbound.as_deref_mut())
     }
 
     pub(super) fn next_attempt(&self) -> u32 {
@@ -118,6 +132,8 @@ impl Call {
 
     /// Another node made these: the last that was answered is the present one.
     pub(super) fn take_attempts(&mut self, mut made: BTreeMap<u32, Attempt>) {
+        self.inbound =
+            made.extract_if(.., |_, one| one.is_inbound_charge()).next().map(|(_, one)| Box::new(one));
         let is_up = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
         let answered = made.values().rev().find(is_up);
         let answered = answered.or_else(|| made.values().rev().find(|attempt| attempt.answer.is_some()));

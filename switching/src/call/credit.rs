@@ -24,7 +24,7 @@ pub(super) struct Credit {
     /// INVITEs that wait for that.
     unsent: Vec<(LegId, Output)>,
     paid: Option<Paid>,
-    /// Why no more is set aside.
+    /// Why no more is set aside; `None`: the log has not said.
     used_up: Option<Cause>,
 }
 
@@ -102,7 +102,7 @@ impl Call {
 
     /// Others were faster, and the rest may still pay a shorter talk. False when no less can be asked for.
     pub(super) fn asks_for_less(&mut self, outcome: Option<&Result<Reply, Refusal>>) -> bool {
-        if !matches!(outcome, Some(Err(Refusal::NoCredit | Refusal::SpendLimit(_)))) {
+        if !lacks_money(outcome) {
             return false;
         }
         let all = self.tries.iter_mut().chain([&mut self.attempt]);
@@ -148,7 +148,11 @@ impl Call {
             self.credit.asked.clear();
             return self.pay();
         }
-        let asked = std::mem::take(&mut self.credit.asked);
+        let mut asked = std::mem::take(&mut self.credit.asked);
+        if lacks_money(outcome.as_ref()) {
+            // It may be enough for all but the last one.
+            asked = asked.pop().into_iter().collect();
+        }
         self.credit.owed.retain(|number| !asked.contains(number));
         let unsent = std::mem::take(&mut self.credit.unsent);
         let refused = match outcome {
@@ -195,7 +199,7 @@ impl Call {
     pub(super) fn credit_due(&mut self, now: Now) {
         let Some(paid) = self.credit.paid else { return };
         if now.steady_ms >= paid.until_ms {
-            return self.finish(now, self.credit.used_up.unwrap_or(Cause::NoCredit));
+            return self.finish(now, self.credit.used_up.unwrap_or(Cause::NodeLost));
         }
         if self.credit_at().is_none_or(|at| at > now.steady_ms) || paid.is_asked {
             return;
@@ -213,8 +217,8 @@ impl Call {
         paid.is_asked = false;
         match outcome {
             Some(Ok(_)) => {
-                let all = self.tries.iter_mut().chain([&mut self.attempt]);
-                let open = all.filter(|attempt| attempt.end.is_none() && attempt.answer.is_some());
+                let open =
+                    self.attempts_mut().filter(|attempt| attempt.end.is_none() && attempt.answer.is_some());
                 for charge in open.filter_map(|attempt| attempt.charge.as_mut()) {
                     charge.paid_s += stretch_s;
                 }
@@ -228,12 +232,16 @@ impl Call {
                 paid.stretch_s = 0;
             }
             Some(Err(_)) => {
-                self.credit.used_up = None;
+                self.credit.used_up = Some(Cause::NoCredit);
                 paid.stretch_s /= 2;
             }
             None => {}
         }
     }
+}
+
+fn lacks_money(outcome: Option<&Result<Reply, Refusal>>) -> bool {
+    matches!(outcome, Some(Err(Refusal::NoCredit | Refusal::SpendLimit(_))))
 }
 
 impl Leg {

@@ -312,10 +312,10 @@ impl Call {
             // A phone that can't take one dialog for another.
             300..=699 if self.is_in_place(id) && self.ring_by_next_flow(now, id) => {}
             300..=399 if self.is_redirected(now, id, &message) => {}
-            status @ 300..=599 => self.target_failed(now, id, refusal::cause_of_status(status)),
             status => {
                 self.verdict = Verdict::of(&message).filter(|_| self.is_outside(id));
-                self.refused_for_all(now, id, refusal::cause_of_status(status));
+                let fails = if status < 600 { Call::target_failed } else { Call::refused_for_all };
+                fails(self, now, id, refusal::cause_of_status(status));
             }
         }
     }

@@ -87,17 +87,18 @@ impl Call {
         if matches!(self.caller.stage, Stage::Invited { .. }) {
             // What the caller never heard of is no answer.
             self.attempt.answer = None;
+            self.inbound.iter_mut().for_each(|inbound| inbound.answer = None);
         }
         if self.attempts().next().is_none() {
             self.attempt.number = 1;
         }
         let answered = self.attempt.answer.unwrap_or(self.attempt.start);
         let is_paid = self.attempts().any(|attempt| attempt.end.is_none() && attempt.charge.is_some());
-        let ago_ms = if is_paid { 0 } else { ago_ms };
+        let ago_ms = self.outage_ms.max(if is_paid { 0 } else { ago_ms });
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
         self.end_attempt(ended, cause);
         self.end_tries(now, Cause::Cancelled);
-        self.end_all_talks(ended);
+        self.end_all_talks(ended, cause);
         for (from, key, request) in self.open_requests() {
             self.refuse(from, key, &request, 487, None);
         }
@@ -129,7 +130,7 @@ impl Call {
             Stage::Invited { key, invite } => {
                 let answer = refusal::answer_in(direction, cause);
                 let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
-                let verdict = self.verdict.as_ref().filter(|_| cause == Cause::Declined);
+                let verdict = self.verdict.as_ref().filter(|verdict| verdict.cause() == cause);
                 let message = verdict.map_or(message, |verdict| verdict.passed_on(&invite, id, &product));
                 if let Some(message) = message {
                     self.put(Output::Respond { key, message });

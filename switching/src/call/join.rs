@@ -72,7 +72,7 @@ impl Call {
             carriers: Vec::new(),
         });
         self.take_from_flow(now, id);
-        self.attempt.answer = Some(now.cluster);
+        self.answer_attempt(now);
         self.phase = Phase::Answering { winner: id };
         self.leave_dial(now, Some(id), Cause::AnsweredElsewhere);
         self.note_codec();

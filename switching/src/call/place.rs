@@ -103,6 +103,16 @@ impl Place {
         Place::first(Arc::new(Callflow { name: name.to_owned(), start: asked, steps }), "UTC")
     }
 
+    /// Where the log has a caller who is to type a PIN.
+    pub(crate) fn at_pin(state: &State, tenant: TenantId, program: &state::Program) -> Option<Place> {
+        let own = state.extension(tenant, program.asks_pin_of()?).filter(|own| !own.pin().is_empty())?;
+        let place = match program.flow.as_str() {
+            GUARDED => Place::guarded(&own.number, own.pin(), program.path.last()?.id.rsplit('/').next()?),
+            _ => Place::sit(state, tenant, &own.number),
+        };
+        place.map(|place| place.at_step_of(program))
+    }
+
     /// It rings for who knows a PIN.
     pub(super) fn is_guarded(&self) -> bool {
         self.flow.name == GUARDED
@@ -309,7 +319,7 @@ impl Place {
             return Place::mailbox();
         }
         if program.flow == SET || program.flow == GUARDED {
-            // What was changed is: he is told nothing more. Who has not typed his PIN yet dials anew.
+            // What was changed is: he is told nothing more. Or the PIN that he was to type is gone.
             return Place::own(SET, SET, Hangup {}.into());
         }
         if program.flow == QUEUE {

@@ -351,7 +351,8 @@ impl Call {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         self.caller.note_own_codec();
-        (self.attempt.number, self.attempt.answer) = (self.next_attempt(), Some(now.cluster));
+        self.attempt.number = self.next_attempt();
+        self.answer_attempt(now);
         self.phase = Phase::Greeting { is_told: false };
         if self.create == Creation::Created && self.telling == Telling::Nothing {
             self.propose_answer();

@@ -37,8 +37,15 @@ impl Call {
             self.wait_for_targets(now, self.settings.ring_ms);
         }
         let first = Some(self.caller.party.clone());
-        let wanted =
-            Wanted { from: party, first, to: vec![number], is_proved: false, instead_of: None, ends };
+        let wanted = Wanted {
+            from: party,
+            first,
+            to: vec![number],
+            is_proved: false,
+            is_own_call: false,
+            instead_of: None,
+            ends,
+        };
         self.put(Chore::Seek(Box::new(wanted)));
         true
     }

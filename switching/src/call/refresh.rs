@@ -271,6 +271,7 @@ impl Call {
         }
         self.others_are_due(now);
         if !self.is_moving() {
+            self.outage_ms = 0;
             self.checkpoint(None);
         }
     }

@@ -28,6 +28,8 @@ pub struct Wanted {
     pub to: Vec<String>,
     /// The caller has typed the PIN that is wanted for it.
     pub is_proved: bool,
+    /// `from` has made this call, and it has no way to outside yet: that would be no second call of his.
+    pub is_own_call: bool,
     /// Instead, for this call: the one who talks to this leg of another. He gets the new dialog in place of that one.
     pub instead_of: Option<(CallId, LegId)>,
     /// Ends of the media session that are free for them, each with our RTP address.
@@ -80,7 +82,10 @@ impl Call {
         let first = payer.as_ref().map(|_| self.caller.party.clone());
         let from = payer.unwrap_or_else(|| self.from.clone());
         let is_proved = self.running.as_ref().is_some_and(|running| running.place.is_guarded());
-        self.put(Chore::Seek(Box::new(Wanted { from, first, to, is_proved, instead_of, ends })));
+        let is_inside =
+            self.direction == CallDirection::Internal && self.legs_in_use().all(|leg| leg.line.is_none());
+        let is_own_call = is_inside && from.number == self.from.number;
+        self.put(Chore::Seek(Box::new(Wanted { from, first, to, is_proved, is_own_call, instead_of, ends })));
     }
 
     /// The party that leads the caller on. Its rights and limits count where that leads to outside (decision 0044).
@@ -121,7 +126,7 @@ impl Call {
             }
         }
         let first = self.callees.len();
-        for Sought { to, phones, cause, .. } in sought {
+        for Sought { to, phones, place, cause } in sought {
             let number = self.next_attempt();
             // The switch itself may answer after that, which is one more.
             if number >= ATTEMPTS_MAX {
@@ -136,9 +141,10 @@ impl Call {
             // Whom the switch has called makes the call that he is put through to.
             let is_called = self.caller.direction == LegDirection::Out;
             let maker = || self.payer().or_else(|| is_called.then(|| self.from.clone()));
-            let by = line.and_then(|_| maker());
+            let is_outside = line.is_some() || (to.number.starts_with('+') && place.is_none());
+            let by = is_outside.then(maker).flatten();
             let charge = line.and_then(|line| line.charge.clone());
-            let brought = self.caller.line.as_ref().filter(|_| self.caller.direction == LegDirection::In);
+            let brought = self.caller.line.as_ref().filter(|_| !is_called && !is_outside);
             let trunk = line.or(brought).map(|line| line.trunk.clone()).unwrap_or_default();
             for phone in phones {
                 let mut leg = callee_leg(&running.shown, &running.domain, &to, &phone);
@@ -229,7 +235,10 @@ impl Call {
             running.clip = running.clip.take().filter(|_| !running.is_ringing_heard);
             running.cause = Some(cause);
         }
+        let is_pbx = self.running.as_ref().is_some_and(|running| running.place.pbx().is_some());
         let outcome = match cause {
+            // A PBX that says so is not down.
+            Cause::UnknownNumber if is_pbx => "declined",
             Cause::Busy => "busy",
             Cause::NoAnswer => "no_answer",
             Cause::Declined => "declined",

@@ -190,6 +190,15 @@ impl Call {
             charge: outside().and_then(|line| line.charge.clone()),
             carriers: Vec::new(),
         };
+        let inbound = setup.line.as_ref().filter(|line| line.charge.is_some()).map(|line| {
+            let to = Party { number: line.called.clone(), name: String::new() };
+            Box::new(Attempt {
+                number: attempt.number + 1,
+                to,
+                charge: line.charge.clone(),
+                ..attempt.clone()
+            })
+        });
         // RFC 3261 section 13.3.1: the caller may say how long it wants to wait.
         let wanted_ms = setup.invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000);
         let settings = Settings { ring_ms: setup.settings.ring_ms.min(wanted_ms), ..setup.settings };
@@ -214,6 +223,8 @@ impl Call {
             callees,
             attempt,
             tries: Vec::new(),
+            inbound,
+            outage_ms: 0,
             running: setup.place.map(|place| Box::new(Running::new(place, shown, setup.domain))),
             early: None,
             exchange: None,

@@ -135,6 +135,8 @@ impl Call {
             callees: callee.into_iter().collect(),
             attempt,
             tries: Vec::new(),
+            inbound: None,
+            outage_ms: record.outage_ms,
             running,
             early: None,
             exchange: None,

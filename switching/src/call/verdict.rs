@@ -3,9 +3,11 @@
 use tandem_sip::build::ResponseBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_state::LegId;
+use tandem_state::{Cause, LegId};
 
-/// Such as 603 "Network Blocked", with its `Reason` (RFC 3326), or 608 (RFC 8688).
+use crate::refusal;
+
+/// Such as 603 "Network Blocked", with its `Reason` (RFC 3326), 608 (RFC 8688), or 484, after which a phone waits for more digits.
 #[derive(Debug, Clone)]
 pub(super) struct Verdict {
     status: u16,
@@ -16,9 +18,14 @@ pub(super) struct Verdict {
 impl Verdict {
     /// `None`: it is an answer like others.
     pub(super) fn of(message: &Message) -> Option<Verdict> {
-        let status = message.status().filter(|status| matches!(status, 600 | 603 | 607 | 608))?;
+        let status =
+            message.status().filter(|status| matches!(status, 410 | 484 | 600 | 603 | 604 | 607 | 608))?;
         let reason = message.header(Header::Reason).map(str::to_owned);
         Some(Verdict { status, phrase: message.reason().to_owned(), reason })
+    }
+
+    pub(super) fn cause(&self) -> Cause {
+        refusal::cause_of_status(self.status)
     }
 
     /// The same for the caller.

@@ -8,7 +8,7 @@ use tandem_sip::transaction::{self, Peer as _, ServerKey};
 use tandem_state::{Flow, LegId, NodeId};
 
 use super::{Abandoned, Endpoint, FlowPeer, Output};
-use crate::authority::owner_of;
+use crate::authority::{may_be_said_without, owner_of};
 use crate::call;
 use crate::codes;
 use crate::count::Count;
@@ -63,13 +63,23 @@ impl Endpoint {
             self.invites = kept;
             let lost: BTreeMap<ServerKey, DialogId> = lost;
             lost.keys().for_each(|key| self.table.forget(key));
+            self.unsent.clear();
             self.put(Output::Leased(epoch));
         }
-        if !self.byes.is_empty() && known.lease.holds {
+        if known.lease.holds {
+            for (flow, message) in std::mem::take(&mut self.unsent) {
+                self.request(known.now.steady_ms, message, flow);
+            }
             for (flow, message) in std::mem::take(&mut self.byes) {
                 self.offer(known, flow, message);
             }
         }
+    }
+
+    /// Whether a request of ours is a BYE that may not leave now, and there is room to keep it.
+    pub(super) fn waits_for_lease(&self, known: &Known<'_>, request: &Message) -> bool {
+        let is_fenced = !known.lease.holds && !may_be_said_without(request.bytes());
+        is_fenced && *request.method() == Method::Bye && self.unsent.len() < PASSED_MAX
     }
 
     /// A BYE that was answered while this node might not act for its call.
@@ -190,6 +200,7 @@ impl Endpoint {
         let Abandoned { dialogs, requests } = abandoned;
         let is_gone = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| dialogs.contains(&dialog));
         self.table.abandon(|branch| is_gone(DialogId::of_branch(branch)));
+        self.unsent.retain(|(_, bye)| !is_gone(DialogId::spoken_in(bye)));
         // A refusal to a phone's INVITE is repeated until its ACK comes.
         self.table.abandon_invites(|tag| is_gone(DialogId::of_tag(tag)));
         for (key, _) in self.invites.iter().filter(|(_, dialog)| dialogs.contains(dialog)) {

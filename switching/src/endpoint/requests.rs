@@ -54,12 +54,15 @@ impl Endpoint {
         self.put(Output::New(Request { key, message, flow }));
     }
 
-    /// What may be said without a lease: 503, and 200 to who hangs up, of which the call's owner hears later.
+    /// What may be said without a lease: 503, and 200 to who hangs up, which ends talk and bill here at once.
+    /// The call may be another node's by now, which hears of it later.
     fn fenced(&mut self, known: &Known<'_>, key: &ServerKey, message: Message, flow: Flow) {
         match message.method() {
             Method::Ack => {}
             Method::Bye if message.to().tag().is_some() => {
                 self.answer(known, key, &message, &Answer::of(200));
+                let event = Event::Request { key: key.clone(), message: message.clone(), flow: flow.clone() };
+                self.tell_named(&message, event);
                 if self.byes.len() < BYES_MAX {
                     self.byes.push((flow, message));
                 }

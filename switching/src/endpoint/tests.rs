@@ -134,7 +134,7 @@ fn without_a_lease_a_goodbye_is_answered_and_its_owner_hears_of_it_later() {
     bench.node.dialogs.insert(LEG.into());
     bench.node.lease = Lease { epoch: Some(NodeEpoch(1)), holds: false };
     assert_eq!(bench.hears("INVITE", 1, ""), ["SIP/2.0 503 Service Unavailable"]);
-    assert_eq!(bench.hears("BYE", 2, &LEG.to_string()), ["SIP/2.0 200 OK"]);
+    assert_eq!(bench.hears("BYE", 2, &LEG.to_string()), ["told BYE", "SIP/2.0 200 OK"]);
     bench.node.lease.holds = true;
     bench.now_ms = 1_000;
     let due = bench.endpoint.poll_timeout(1_000).unwrap();
@@ -193,4 +193,18 @@ fn whoever_answers_a_call_that_nobody_has_is_hung_up() {
     assert_ne!(bench.tell(answer(LEG)), hung_up, "somebody has it");
     bench.node.lease.holds = false;
     assert_eq!(bench.tell(answer(LegId((1 << 64) | 8))), Vec::<String>::new());
+}
+
+#[test]
+fn a_goodbye_of_ours_waits_for_its_lease_however_long_and_is_dropped_with_that() {
+    for (epoch, expected) in [(1, "BYE sip:102@acme.example SIP/2.0"), (2, "leased 2")] {
+        let mut bench = Bench::new(1);
+        bench.node.lease = Lease { epoch: Some(NodeEpoch(1)), holds: false };
+        let bye = Input::Request { message: request("BYE", 1, "b"), flow: flow(0), under: NodeEpoch(1) };
+        assert_eq!(bench.tell(bye), [""; 0]);
+        bench.now_ms = 100_000;
+        assert_eq!(later(&mut bench), [""; 0]);
+        bench.node.lease = Lease { epoch: Some(NodeEpoch(epoch)), holds: true };
+        assert_eq!(later(&mut bench), [expected]);
+    }
 }

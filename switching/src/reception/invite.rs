@@ -7,6 +7,7 @@ use std::sync::Arc;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
+use tandem_state::bounds::EXTENSION_CALLS;
 use tandem_state::config::Trunk;
 use tandem_state::{
     Call as CallRecord, CallDirection, CallId, Cause, LegId, Party, RefusedCall, State, TenantId,
@@ -25,6 +26,7 @@ use crate::identity::{self, Caller};
 use crate::joined;
 use crate::known::Known;
 use crate::pbx;
+use crate::price;
 use crate::refusal;
 use crate::routing::{self, Route};
 use crate::trunks::{self, Brought, Line};
@@ -205,7 +207,7 @@ impl Reception {
         known: &Known<'_>,
         request: Request,
         call: Option<(User, String)>,
-        line: Option<Arc<Line>>,
+        mut line: Option<Arc<Line>>,
     ) {
         let Some((user, called)) = call else {
             return self.answer(request, Answer::of(404).forgotten());
@@ -214,6 +216,10 @@ impl Reception {
         let is_full = trunk.is_some_and(|trunk| known.view.free_channels(trunk) == Some(0));
         let refused = is_full.then_some(Cause::LimitReached);
         let refused = refused.or_else(|| self.has_no_room(known, user.tenant, None));
+        let refused = refused.or_else(|| {
+            let line = Arc::make_mut(line.as_mut()?);
+            price::inbound(known, user.tenant, &line.called).map(|charge| line.charge = charge).err()
+        });
         let routed = match refused.or_else(|| has_no_sound(&request.message)) {
             Some(cause) => Err((Party { number: called, name: String::new() }, cause)),
             None => routing::route_caller(
@@ -293,8 +299,9 @@ impl Reception {
         }
         let is_calm = caller.is_none_or(|caller| {
             let (made, limit) = known.view.calls_made(tenant, caller);
-            // Who may have so many calls at once may begin as many in a second.
-            made < limit && self.rates.take(known.now.steady_ms, (tenant, Some(caller)), Some(limit))
+            // Who may have so many calls at once may begin as many in a second, and nobody fewer than a phone.
+            let rate = limit.max(EXTENSION_CALLS);
+            made < limit && self.rates.take(known.now.steady_ms, (tenant, Some(caller)), Some(rate))
         });
         (!is_calm || !self.is_within_limits(known, tenant)).then_some(Cause::LimitReached)
     }

@@ -97,6 +97,12 @@ impl SignUp {
         Some((message.build().ok()?, flow))
     }
 
+    /// The address that was asked last has not served yet, and another one has not failed: that need not wait long.
+    pub fn has_backup(&self, known: &Known<'_>, trunk: &Trunk) -> bool {
+        let is_open = self.asked.is_some_and(|asked| self.in_vain.contains(&asked));
+        is_open && hops(known, trunk).iter().any(|(_, hop)| !self.in_vain.contains(&hop.address))
+    }
+
     fn proof(&mut self, auth: &Login, uri: &str) -> Option<(Header<'static>, String)> {
         let (value, by_proxy) = self.challenge.as_ref()?;
         let challenge = ServerChallenge::parse(value).ok()?;

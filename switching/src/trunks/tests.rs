@@ -263,9 +263,11 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
     let known = node.known(&state, 3_000);
     assert_eq!(pings(&known, &trunk, "Tandem").len(), 2);
     let mut sign_up = SignUp::begin(&known);
-    let unanswered =
-        [(); 3].map(|()| sign_up.request(&known, &trunk, false, "Tandem").unwrap().1.remote.port());
-    assert_eq!(unanswered, [5060, 5070, 5060]);
+    let unanswered = [(); 3].map(|()| {
+        let (_, flow) = sign_up.request(&known, &trunk, false, "Tandem").unwrap();
+        (flow.remote.port(), sign_up.has_backup(&known, &trunk))
+    });
+    assert_eq!(unanswered, [(5060, true), (5070, false), (5060, false)]);
     for _ in 0..3 {
         let (request, flow) = sign_up.request(&known, &trunk, false, "Tandem").unwrap();
         assert_eq!(flow.remote.port(), 5070, "it stays where it is answered");
@@ -276,5 +278,12 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
         );
         let ok = Message::parse(ok.into()).unwrap();
         assert!([&ok, &ok].map(|repeated| sign_up.answered(repeated))[0].is_some());
+    }
+}
+
+#[test]
+fn an_american_prefix_behind_the_country_code_hides_no_dear_number() {
+    for number in ["+119005550000", "+101188163100000"] {
+        assert_eq!(placed(&state(), number), Err(Cause::UnknownNumber), "{number}");
     }
 }

@@ -21,6 +21,8 @@ pub(super) fn keep(record: &mut Option<Record>, command: &Command) {
                 seat: None,
                 tape: None,
                 observes: None,
+                is_led_on: false,
+                outage_ms: 0,
                 appointment: String::new(),
                 id: new.id,
                 interaction: new.interaction,

@@ -1,0 +1,59 @@
+//! Paid calls while there is no quorum: nobody pays for more than he talked, and the carrier hears of the end.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::carrier::{answered, carrier, deck};
+use crate::support::demo::Demo;
+use crate::support::phone::Phone;
+use crate::support::talk::Talk;
+use crate::support::{SOON, eventually};
+use serde_json::json;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+/// A call to outside at node 1, for a cent a second.
+fn paid_call(demo: &Demo, balance: &str) -> Talk {
+    let tenant = json!({"name": "acme", "account": {"balance": balance, "rate_deck": "retail"}});
+    let mut callee =
+        carrier(demo, json!({"rate_decks": [deck("retail", "+49", "0.60", "1/1")], "tenants": [tenant]}));
+    let mut caller = Phone::registered(demo, &demo.account_of("acme", "101"), 1);
+    let mut out = caller.call("+4930123");
+    let inc = answered(&mut callee);
+    let answer = caller.expect(&mut out, 200);
+    Talk { caller, out, callee, inc, answer }
+}
+
+/// The nodes come back, and the carrier gets its BYE. Gives the seconds that are billed, and the cause.
+fn ends_after_restart(demo: &Demo, nodes: &[u8], talk: &mut Talk) -> (u64, String) {
+    nodes.iter().for_each(|node| demo.restart(*node));
+    assert!(talk.callee.hears("BYE", 3 * SOON), "the carrier goes on charging");
+    let cdr = eventually(3 * SOON, "its CDR", || demo.items(1, "/v1/cdrs").pop());
+    (cdr["billed_s"].as_u64().expect("seconds"), cdr["cause"].as_str().expect("a cause").to_owned())
+}
+
+#[test]
+fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
+    let demo = Demo::start(161);
+    let (mut talk, began) = (paid_call(&demo, "9.00"), Instant::now());
+    [2, 3].into_iter().for_each(|node| demo.kill(node));
+    sleep(Duration::from_secs(8));
+    talk.caller.hang_up(&mut talk.out);
+    let talked_s = began.elapsed().as_secs();
+    // Longer than a transaction lasts.
+    sleep(Duration::from_secs(36));
+    let (billed_s, cause) = ends_after_restart(&demo, &[2, 3], &mut talk);
+    assert!(
+        billed_s.abs_diff(talked_s) <= 1 && cause == "normal_clearing",
+        "{billed_s} s of {talked_s}, {cause}"
+    );
+}
+
+#[test]
+fn a_call_that_dies_with_all_nodes_is_billed_until_its_lease_ended() {
+    let demo = Demo::start(162);
+    let (mut talk, began) = (paid_call(&demo, "0.20"), Instant::now());
+    demo.kill_guards(&[1, 2, 3]);
+    let talked_s = began.elapsed().as_secs();
+    sleep(Duration::from_secs(25));
+    let (billed_s, cause) = ends_after_restart(&demo, &[1, 2, 3], &mut talk);
+    assert!(billed_s <= talked_s + 4 && cause == "node_lost", "{billed_s} s of {talked_s}, {cause}");
+}
