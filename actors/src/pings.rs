@@ -44,6 +44,11 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
         let view = shared.cluster.view();
         let trunks: Vec<&Trunk> = view.all_of::<Trunk>(TenantId::PROVIDER).collect();
         asked.retain(|name, _| trunks.iter().any(|trunk| trunk.name == *name));
+        let troubled = |trunk: &&Trunk| {
+            Some(format!("{} {}", trunk.name, trunks::trouble(&shared.known(&view), trunk)?))
+        };
+        let faults = trunks.iter().filter(|trunk| !trunk.prefixes.is_empty()).filter_map(troubled);
+        shared.cluster.warn("ways to carriers", faults, "look at the trunk's `proxy`, then ask the carrier");
         for trunk in trunks {
             let Some(Span(every_ms)) = trunk.options_ping else { continue };
             let is_due = |at: &Instant| at.elapsed() >= Duration::from_millis(every_ms);

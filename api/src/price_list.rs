@@ -108,7 +108,9 @@ const ROWS_MAX: usize = 1_000_000;
 /// So much is said of a bad row, in bytes.
 const WHY_MAX: usize = 200;
 /// Bad rows that are named.
-const NAMED_MAX: usize = 20;
+const NAMED_MAX: usize = 1_000;
+/// Columns that are named as not read.
+const UNREAD_MAX: usize = 20;
 
 /// A list as it was read.
 #[derive(Debug)]
@@ -147,6 +149,9 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
         if row.iter().all(<[u8]>::is_empty) {
             continue;
         }
+        if row.as_slice().iter().any(|byte| b"\r\n".contains(byte)) {
+            return Err(format!("line {line}: a quote is not closed there, and would swallow the next rows"));
+        }
         let read = rate(&row, &columns, &headers, currency).and_then(|rate| {
             if rate.minimum > Money(0)
                 && unclear.and_then(|at| row.get(*at)).is_some_and(|field| !field.contains(&b'.'))
@@ -183,7 +188,7 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
         .iter()
         .enumerate()
         .filter(|(at, name)| !name.is_empty() && !columns.values().any(|read| read == at));
-    let unread = unread.take(NAMED_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
+    let unread = unread.take(UNREAD_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
     match (bad.is_empty(), rates.is_empty()) {
         (false, _) => Err(bad.join("; ")),
         (true, true) => Err("it has no rows".to_owned()),
@@ -384,6 +389,7 @@ mod tests {
         assert_eq!(of(&rates[0]), pair("+4420", "60/30"));
         assert_eq!(of(&rates[1]), pair("+49", "6/6"));
         for (text, told) in [
+            ("code,rate,name\n44,1,\"UK\n447,9,mobile\n", "line 2: a quote is not closed"),
             ("code,rate\n441-449,1\n", "is no prefix"),
             ("code,rate,currency\n44,1,USD\n", "another currency than the deck's, GBP"),
             ("code,rate,Effective Date\n44,1,2027-01-01\n", "--since"),
@@ -414,7 +420,7 @@ mod tests {
         assert_eq!(lines[1], "line 5, column code: +44 stands in line 2 already");
         assert_eq!(lines[2], "line 6, column code: \"04\" is no prefix such as 4420");
         assert!(lines[3].starts_with("line 7") && lines[4] == "line 8, column rate: is empty", "{told}");
-        let many: String = (0..50).map(|_| "x,y\n").collect();
+        let many: String = (0..NAMED_MAX + 30).map(|_| "x,y\n").collect();
         assert!(prices(&format!("code,rate\n{many}")).unwrap_err().ends_with("and 30 more rows"));
     }
 

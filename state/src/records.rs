@@ -24,7 +24,7 @@ pub use attempt::*;
 pub use call::*;
 pub use carrier::*;
 pub(crate) use charge::nearest_second;
-pub use charge::{Charge, Resold, Turn};
+pub use charge::{Charge, Resold, Turn, WHOLE_TENANT};
 pub use guesses::Guesses;
 pub use invite::Invite;
 pub use leg::*;

@@ -2,7 +2,7 @@
 
 use tandem_sip::uri::Uri;
 use tandem_state::money::Money;
-use tandem_state::{CallDirection, Cause, Party, TenantId};
+use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
 use crate::codes;
 use crate::identity::Caller;
@@ -62,6 +62,7 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     match routing::outside(known.view, tenant, dialled) {
         Some(_) if is_emergency => {
             steps.push(("number", format!("{dialled} is for help: no rule, limit or price counts")));
+            tell_carriers(known, &mut steps, tenant, from, dialled);
         }
         Some(number) => {
             steps.push(("number", format!("{dialled} is {number}, which is outside")));
@@ -225,6 +226,16 @@ fn tell_money(
             None => format!("rate deck {} has none for it", terms.rate_deck),
         },
     ));
+    let free_s = known.view.free_left(tenant, class);
+    if free_s > 0 {
+        steps.push(("free", format!("{free_s} s of the plan's free minutes are left, and count first")));
+    }
+    if let Some(by) = known.view.reseller(tenant) {
+        steps.push((
+            "reseller",
+            format!("{} pays too, and can spend {} now", config.reseller, known.view.left(by, WHOLE_TENANT)),
+        ));
+    }
     let left = known.view.left(tenant, from);
     steps.push(match known.view.capped(tenant) {
         Some(cap) if cap <= left => {
@@ -247,7 +258,7 @@ fn tell_carriers(
     }
     let charge = price::charge(known, tenant, from, number).ok().flatten();
     let mut offers = trunks::offers(known, tenant, number, charge.as_ref());
-    offers.sort_by_key(|offer| trunks::is_avoided(known, offer.trunk));
+    offers.sort_by_key(|offer| trunks::trouble(known, offer.trunk).is_some());
     for Offer { trunk, cost, refused, .. } in offers {
         let cost = cost.map_or_else(
             || "costs nobody knows what".to_owned(),
@@ -261,12 +272,10 @@ fn tell_carriers(
             Some(NotTaken::BelowCost) => {
                 ", and a minute, three minutes or an hour by it cost more than the tenant pays"
             }
-            None => match demotion {
-                Some(why) => &format!(", and {} now: others come first", why.words()),
-                None if trunks::is_avoided(known, trunk) => {
-                    ", and took no call a moment ago: others come first"
-                }
-                None => "",
+            None => match (demotion, trunks::trouble(known, trunk)) {
+                (Some(why), _) => &format!(", and {} now: others come first", why.words()),
+                (None, Some(trouble)) => &format!(", and {trouble}: others come first at this node"),
+                (None, None) => "",
             },
         };
         steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));

@@ -9,7 +9,7 @@ use tandem_state::config::{Markup, Rate, RateDeck, Tenant, Terms};
 use tandem_state::money::{Money, Tariff};
 use tandem_state::rates::Rates;
 use tandem_state::{
-    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, Resold, STRETCH_S, TenantId, Turn,
+    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, Resold, STRETCH_S, TenantId, Turn, WHOLE_TENANT,
 };
 
 use crate::known::Known;
@@ -70,7 +70,7 @@ pub(crate) fn charge(
         Ok(resold(known, by, price, class))
     };
     let resold = known.view.reseller(tenant).map(wholesale).transpose()?;
-    Ok(Some(first_stretch(known, (tenant, caller), price, class, resold)))
+    Ok(Some(first_stretch(known, tenant, known.view.left(tenant, caller), price, class, resold)))
 }
 
 /// What a tenant pays for a call that a carrier brings to this number of its own; `None`: nothing, nor does its reseller.
@@ -83,10 +83,11 @@ pub(crate) fn inbound(known: &Known<'_>, tenant: TenantId, number: &str) -> Resu
         return Ok(None);
     }
     let resold = reseller.map(|by| resold(known, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
-    let charge =
-        first_stretch(known, (tenant, number), own.unwrap_or_default(), NumberClass::Inbound, resold);
-    // Phones would ring before the log says so.
-    let refused = known.view.refuses(tenant, number, &charge, known.now.cluster);
+    // A forward to outside needs its share of the last money.
+    let funds = Money(known.view.left(tenant, WHOLE_TENANT).0 / 2);
+    let charge = first_stretch(known, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
+    // A flood of calls that nobody pays for opens no media sessions.
+    let refused = known.view.refuses(tenant, WHOLE_TENANT, &charge, known.now.cluster);
     refused.map_or(Ok(Some(charge)), |refused| Err(refusal::cause_of_refusal(&refused)))
 }
 
@@ -123,14 +124,14 @@ fn allowed(
 /// As much of a stretch as free minutes and the funds of each level pay for.
 fn first_stretch(
     known: &Known<'_>,
-    (tenant, caller): (TenantId, &str),
+    tenant: TenantId,
+    funds: Money,
     price: Price,
     class: NumberClass,
     resold: Option<Resold>,
 ) -> Charge {
     let tariff = price.rate.tariff();
     let free_s = known.view.free_left(tenant, class).min(STRETCH_S);
-    let funds = known.view.left(tenant, caller);
     let paid_s = match (free_s, tariff.lasts(funds, STRETCH_S)) {
         (0, Some(paid_s)) => paid_s,
         // Who can't pay the least hears that from the log.
@@ -149,7 +150,8 @@ fn first_stretch(
 /// What a call of his tenant costs a reseller.
 fn resold(known: &Known<'_>, by: TenantId, price: Price, class: NumberClass) -> Resold {
     let tariff = price.rate.tariff();
-    let paid_s = tariff.lasts(known.view.left(by, ""), STRETCH_S).unwrap_or(tariff.increments.first_s);
+    let paid_s =
+        tariff.lasts(known.view.left(by, WHOLE_TENANT), STRETCH_S).unwrap_or(tariff.increments.first_s);
     Resold { by, charge: price.charged(class, paid_s), cost: None }
 }
 

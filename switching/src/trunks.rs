@@ -172,10 +172,13 @@ const SHORTEST: usize = "1112".len();
 /// No number has more digits (E.164).
 const LONGEST: usize = 15;
 
-/// Whether no address of a trunk took a call lately.
-pub(crate) fn is_avoided(known: &Known<'_>, trunk: &Trunk) -> bool {
+/// Why this node can't use a trunk now, or tries it last; for people.
+pub fn trouble(known: &Known<'_>, trunk: &Trunk) -> Option<&'static str> {
     let hops = hops(known, trunk);
-    !hops.is_empty() && hops.iter().all(|(_, hop)| known.around.is_avoided(hop.address))
+    if hops.is_empty() {
+        return Some("has no address in the DNS");
+    }
+    hops.iter().all(|(_, hop)| known.around.is_avoided(hop.address)).then_some("took no call a moment ago")
 }
 
 fn targets(

@@ -17,7 +17,7 @@ fn config(balance: &str, per_minute: &str, increments: &str) -> Value {
         "tenants": [
             {"name": "globex", "currency": "USD", "account": {"balance": "1.00", "rate_deck": "out", "inbound_rate_deck": "bought"}},
             {"name": "acme", "reseller": "globex", "numbers": [number("+44800123456"), number("+442075866660")],
-             "account": {"balance": balance, "rate_deck": "out", "inbound_rate_deck": "in"}},
+             "account": {"balance": balance, "rate_deck": "out", "inbound_rate_deck": "in", "guard": {"cost_per_hour": "0.12"}}},
         ],
     })
 }
@@ -82,4 +82,23 @@ fn a_call_ends_with_the_money_of_its_number_and_a_number_without_a_price_is_stil
     let mut free = outside.call_untried("sip:+442075866660@127.0.0.1");
     answered(&mut ann);
     outside.expect(&mut free, 200);
+}
+
+#[test]
+fn the_last_money_is_shared_with_a_forward_and_no_guard_turns_callers_away() {
+    let demo = Demo::start(165);
+    let mut outside = carrier(&demo, config("0.50", "0.60", "1/1"));
+    let mut ann = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
+    let mut out = outside.call_untried(TOLL_FREE);
+    let rings = ann.incoming();
+    ann.redirect(&rings, "<sip:+4930123@acme.example>");
+    // A number that is busy is rung once.
+    let mut inc = outside.rings();
+    outside.answer(&mut inc, 486, "Busy Here");
+    outside.expect(&mut out, 486);
+    assert_eq!(books(&demo)[2..], ["outbound +4930123 null busy", "0.50", "1.00"]);
+
+    let account = json!({"tenants": [{"name": "acme", "account": {"rate_deck": "out"}}]}).to_string();
+    let (_, told) = demo.ask(1, "POST", "/v1/config", &account).expect("the node answers");
+    assert!(told.contains("account (now without guard, inbound_rate_deck)"), "{told}");
 }

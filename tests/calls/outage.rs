@@ -10,12 +10,13 @@ use serde_json::json;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// A call to outside at node 1, for a cent a second.
-fn paid_call(demo: &Demo, balance: &str) -> Talk {
+/// A call to outside at this node, for a cent a second.
+fn paid_call(demo: &Demo, node: u8, balance: &str) -> Talk {
     let tenant = json!({"name": "acme", "account": {"balance": balance, "rate_deck": "retail"}});
     let mut callee =
         carrier(demo, json!({"rate_decks": [deck("retail", "+49", "0.60", "1/1")], "tenants": [tenant]}));
-    let mut caller = Phone::registered(demo, &demo.account_of("acme", "101"), 1);
+    callee.turn_to(demo.sip(node));
+    let mut caller = Phone::registered(demo, &demo.account_of("acme", "101"), node);
     let mut out = caller.call("+4930123");
     let inc = answered(&mut callee);
     let answer = caller.expect(&mut out, 200);
@@ -33,7 +34,7 @@ fn ends_after_restart(demo: &Demo, nodes: &[u8], talk: &mut Talk) -> (u64, Strin
 #[test]
 fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
     let demo = Demo::start(161);
-    let (mut talk, began) = (paid_call(&demo, "9.00"), Instant::now());
+    let (mut talk, began) = (paid_call(&demo, 1, "9.00"), Instant::now());
     [2, 3].into_iter().for_each(|node| demo.kill(node));
     sleep(Duration::from_secs(8));
     talk.caller.hang_up(&mut talk.out);
@@ -47,13 +48,26 @@ fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
     );
 }
 
-#[test]
-fn a_call_that_dies_with_all_nodes_is_billed_until_its_lease_ended() {
-    let demo = Demo::start(162);
-    let (mut talk, began) = (paid_call(&demo, "0.20"), Instant::now());
-    demo.kill_guards(&[1, 2, 3]);
+/// The first of these nodes has the call. All of them are dead for longer than its money lasts.
+fn dies_with(demo: &Demo, nodes: &[u8], kill: impl FnOnce(), outage_s: u64) {
+    let (mut talk, began) = (paid_call(demo, nodes[0], "0.20"), Instant::now());
+    kill();
     let talked_s = began.elapsed().as_secs();
-    sleep(Duration::from_secs(25));
-    let (billed_s, cause) = ends_after_restart(&demo, &[1, 2, 3], &mut talk);
+    sleep(Duration::from_secs(outage_s));
+    let (billed_s, cause) = ends_after_restart(demo, nodes, &mut talk);
     assert!(billed_s <= talked_s + 4 && cause == "node_lost", "{billed_s} s of {talked_s}, {cause}");
+}
+
+#[test]
+fn a_call_that_dies_with_all_nodes_is_billed_until_then_and_its_carrier_is_told_however_late() {
+    let demo = Demo::start(162);
+    dies_with(&demo, &[1, 2, 3], || demo.kill_guards(&[1, 2, 3]), 66);
+}
+
+#[test]
+fn so_is_one_whose_move_waits_in_the_log_of_a_leader_that_is_left_alone() {
+    let demo = Demo::start(164);
+    let leader = eventually(SOON, "a leader", || demo.leader(1));
+    let others: Vec<u8> = (1..=3).filter(|node| *node != leader).collect();
+    dies_with(&demo, &others, || others.iter().rev().for_each(|node| demo.kill(*node)), 25);
 }

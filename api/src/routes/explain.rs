@@ -12,7 +12,7 @@ use crate::session::Session;
 use crate::views::ExplainedView;
 
 /// Steps that tell what the provider pays, and who its other tenants are: operators alone see them.
-const OF_PROVIDER: [&str; 2] = ["carrier", "cap"];
+const OF_PROVIDER: [&str; 3] = ["carrier", "cap", "reseller"];
 
 /// Which call.
 #[derive(Debug, Deserialize, IntoParams)]

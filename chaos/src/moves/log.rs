@@ -20,7 +20,8 @@ const PATIENCE_MS: u64 = 4_000;
 
 impl Sim {
     pub(super) fn propose(&mut self, id: NodeId, command: Command, asked: Asked) {
-        if proposal::has_to_wait(&command, self.lease(id)) {
+        let is_rash = self.work.mutant == Mutant::EndOfAnyEpoch && matches!(command, Command::EndCall { .. });
+        if proposal::has_to_wait(&command, self.lease(id)) && !is_rash {
             return self.answered(id, asked, None);
         }
         let incarnation = self.node(id).incarnation;

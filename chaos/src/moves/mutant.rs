@@ -17,7 +17,7 @@ pub enum Mutant {
     FreezeLeftOut,
     /// Who takes a call over counts on in the block of numbers of its first owner.
     NumbersReused,
-    /// A call ends whoever says so, under whichever epoch.
+    /// A call ends whoever says so, under whichever epoch, and fenced nodes say so too.
     EndOfAnyEpoch,
 }
 

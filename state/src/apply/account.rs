@@ -111,7 +111,7 @@ impl State {
 
     /// The same for one caller.
     fn purse_of(&self, tenant: TenantId, terms: &Terms, caller: &str) -> (Money, Refusal) {
-        let Some(limit) = terms.spend_limits.extension_daily else {
+        let Some(limit) = terms.spend_limits.extension_daily.filter(|_| caller != WHOLE_TENANT) else {
             return (Money(i64::MAX), Refusal::NoCredit);
         };
         let left = [Initiator::Payer, Initiator::Other].into_iter().fold(limit, |limit, initiator| {
@@ -218,10 +218,11 @@ impl State {
         let add = |sum: &mut Money| *sum = Money(sum.0.saturating_add(cost.0));
         add(&mut account.day.spent);
         add(&mut account.month.spent);
-        let party = if cdr.charge.as_ref().is_some_and(Charge::is_inbound) { &cdr.to } else { &cdr.from };
-        let payer = account.caller_mut(&party.number, initiator, step.now);
-        add(&mut payer.spent);
-        add(&mut payer.hour.spent);
+        if !cdr.charge.as_ref().is_some_and(Charge::is_inbound) {
+            let payer = account.caller_mut(&cdr.from.number, initiator, step.now);
+            add(&mut payer.spent);
+            add(&mut payer.hour.spent);
+        }
         self.note_outlay(cdr.tenant, cost);
         self.enter(step, cdr.tenant, of_call(cost, &cdr.id));
     }

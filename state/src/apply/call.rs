@@ -61,7 +61,7 @@ impl State {
             observes: None,
             appointment: appointment.unwrap_or_default().to_owned(),
             is_led_on: made_for.is_some_and(|one| one.is_led_on),
-            outage_ms: 0,
+            lost: None,
         };
         let change = self.checked(&call, &asked.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, asked.tenant, refusal))?;

@@ -9,6 +9,8 @@ use crate::tables::State;
 
 /// Of fewer calls nothing is concluded.
 const LEAST: u32 = 10;
+/// But of so many failures in a row, if the last was silence or 503: nodes avoid such a carrier, so it gets few calls.
+const DOWN_AFTER: u32 = 3;
 /// So many probes bring a carrier back.
 const PROBES: u32 = 3;
 /// While a probe is under way, the next one waits so long.
@@ -96,7 +98,14 @@ impl State {
             return;
         }
         count(&mut service, &expected);
+        let is_down = |one: &Carried| {
+            one.trunk == trunk && one.rang_ms.is_none() && matches!(one.refused, Some(408 | 503))
+        };
+        let failures = service.taken.good.trailing_zeros().min(service.taken.count);
         let found = match demotion {
+            None if failures >= DOWN_AFTER && attempt.carriers.iter().any(is_down) => {
+                Some(Shortcoming::FewTaken)
+            }
             Some(_) if service.taken.percent() < 50 => Some(Shortcoming::FewTaken),
             Some(_) if service.answered.count < PROBES => None,
             Some(_) => service.shortcoming(&expected, 1),
@@ -224,7 +233,7 @@ mod tests {
     #[test]
     fn a_carrier_that_takes_few_calls_comes_last_until_it_takes_its_probes() {
         let mut state = expecting(Expected::default());
-        let refused = Some(503);
+        let refused = Some(403);
         let told: Vec<_> = (0..10).flat_map(|id| call(&mut state, 20_000, 10 + id, refused)).collect();
         assert_eq!(told, ["trunk.demoted"]);
         let is_last = |state: &State, at| state.demotion_of("first", ClusterTime(at)).is_some();
@@ -271,5 +280,14 @@ mod tests {
             run(&mut state, propose(1, 101 + id, end_call(id.into(), CallChange::default())));
         }
         assert_eq!(state.service("first").mos_x100, 400);
+    }
+
+    #[test]
+    fn a_carrier_that_is_down_is_demoted_by_its_third_failure_in_a_row() {
+        let mut state = expecting(Expected::default());
+        let answers = [Some(503), Some(503), None, Some(408), Some(503), Some(503)].into_iter().zip(10..);
+        let events: Vec<usize> =
+            answers.map(|(refused, id)| call(&mut state, 20_000, id, refused).len()).collect();
+        assert_eq!(events, [0, 0, 0, 0, 0, 1]);
     }
 }

@@ -122,7 +122,7 @@ impl State {
         // One that has ended when the log hears of it was refused, and rang nobody.
         let is_begun = |attempt: &&Attempt| {
             let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
-            is_new && attempt.charge.is_some() && attempt.end.is_none() && !attempt.is_inbound_charge()
+            is_new && attempt.charge.is_some() && attempt.end.is_none()
         };
         let of_payer = |(payer, more): (&str, Exposure)| {
             let guard = self.pbx_at(call.tenant, payer).map_or(guard, |pbx| pbx.guard_within(guard));
@@ -153,7 +153,8 @@ impl State {
             let gauges: Vec<Gauge> = gauges.filter(|gauge| gauge.more > 0).collect();
             (!gauges.is_empty()).then(|| Growth { payer: payer.to_owned(), calls, countries, gauges })
         };
-        more_by_payer(former, call).into_iter().filter_map(of_payer).collect()
+        let payers = more_by_payer(former, call).into_iter().filter(|(payer, _)| *payer != WHOLE_TENANT);
+        payers.filter_map(of_payer).collect()
     }
 
     pub(super) fn lift_block(&mut self, step: &mut Step<'_>, tenant: TenantId, number: &str) -> Outcome {

@@ -30,15 +30,15 @@ impl State {
     pub(super) fn lose_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime, is_proven: bool) {
         let mut heirs = self.heirs(node);
         let can_wait = heirs.is_empty();
-        let is_late = is_proven && is_late(at, step.now);
         for id in self.calls_of(|owner| owner == node) {
+            let is_late = is_proven && self.is_late(id, at, step.now);
             let is_movable = !is_late && self.calls.get(&id).is_some_and(|call| self.is_movable(call));
             // Who meet stay together.
             let others = self.meets_others_at(id, |other| heirs.contains_key(&other));
             match others.or_else(|| self.least(&heirs, node)).filter(|_| is_movable) {
                 Some(to) => {
                     *heirs.entry(to).or_default() += 1;
-                    self.move_call(step, id, to, at, is_proven);
+                    self.move_call(step, id, to, Some(at), is_proven);
                 }
                 None if is_movable && can_wait => {}
                 None => {
@@ -64,11 +64,11 @@ impl State {
             let lease = if owner == node.id { Some(former) } else { self.leases.get(&owner) };
             let lease = lease.copied().unwrap_or_default();
             let lost = lease.end().min(step.now);
-            if is_late(lost, step.now) {
+            if self.is_late(id, lost, step.now) {
                 self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
             } else {
                 // Of a lease that was begun anew the former process is gone.
-                self.move_call(step, id, node.id, lost, lease.last_renewal == 0);
+                self.move_call(step, id, node.id, Some(lost), lease.last_renewal == 0);
             }
         }
     }
@@ -172,7 +172,7 @@ impl State {
             changed.call.invite = None;
         }
         self.put_changed(step, changed, change.note);
-        self.move_call(step, id, to, step.now, true);
+        self.move_call(step, id, to, None, true);
         Ok(Reply::Done)
     }
 
@@ -190,13 +190,18 @@ impl State {
         Ok(Reply::Done)
     }
 
-    fn move_call(&mut self, step: &mut Step<'_>, id: CallId, to: NodeId, lost: ClusterTime, is_proven: bool) {
+    fn move_call(
+        &mut self,
+        step: &mut Step<'_>,
+        id: CallId,
+        to: NodeId,
+        lost: Option<ClusterTime>,
+        is_proven: bool,
+    ) {
         let Some(mut call) = self.calls.get(&id).cloned() else { return };
         let from = std::mem::replace(&mut call.owner, to);
         call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
-        if self.apply_version > FIRST_APPLY_VERSION {
-            call.outage_ms = step.now.since_ms(lost);
-        }
+        call.lost = lost.filter(|_| self.apply_version > FIRST_APPLY_VERSION);
         let moved = Move { from, epoch: call.epoch, is_proven };
         let tenant = call.tenant;
         step.event(Some(tenant), EventKind::CallMoved(facts(&call), moved));
@@ -204,10 +209,13 @@ impl State {
         self.put_call(call);
         self.serve_queues(step, tenant);
     }
-}
 
-fn is_late(lost: ClusterTime, now: ClusterTime) -> bool {
-    now.since_ms(lost) > WAIT_MS
+    /// It is never too late for a paid call: its successor tells the carrier of the end.
+    fn is_late(&self, id: CallId, lost: ClusterTime, now: ClusterTime) -> bool {
+        let is_paid = |one: &Attempt| one.charge.is_some() && one.answer.is_some() && one.end.is_none();
+        now.since_ms(lost) > WAIT_MS
+            && !self.calls.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
+    }
 }
 
 #[cfg(test)]

@@ -250,7 +250,16 @@ fn changed<T: Serialize>(former: &T, now: &T) -> String {
         [&former, &now].into_iter().filter_map(serde_json::Value::as_object).flat_map(|one| one.keys());
     let fields: BTreeSet<&str> =
         fields.filter(|field| former.get(field) != now.get(field)).map(String::as_str).collect();
-    fields.into_iter().collect::<Vec<&str>>().join(", ")
+    // A field is replaced whole, which can take a limit away unnoticed.
+    let told = |field: &str| {
+        let parts =
+            former.get(field).and_then(serde_json::Value::as_object).into_iter().flat_map(|one| one.keys());
+        let is_gone =
+            |part: &&str| now.get(field).is_some_and(|now| now.is_object() && now.get(part).is_none());
+        let gone: Vec<&str> = parts.map(String::as_str).filter(is_gone).collect();
+        if gone.is_empty() { field.to_owned() } else { format!("{field} (now without {})", gone.join(", ")) }
+    };
+    fields.into_iter().map(told).collect::<Vec<String>>().join(", ")
 }
 
 /// The names, none of which may be there twice.

@@ -264,9 +264,9 @@ pub struct Call {
     /// See [`Appointment::is_led_on`].
     #[n(22, since = 2)]
     pub is_led_on: bool,
-    /// For so long no node held a lease for it, before its owner got it.
+    /// When its former owner was lost: the last proof of life, until its phones answer the present one.
     #[n(23, since = 2)]
-    pub outage_ms: u64,
+    pub lost: Option<ClusterTime>,
 }
 
 /// The callflow of a call that the switch makes itself, before somebody answers. Its step is called by the appointment.

@@ -64,6 +64,9 @@ pub struct Turn {
     pub per_minute: Money,
 }
 
+/// In place of a payer's number: the limits of single numbers don't count.
+pub const WHOLE_TENANT: &str = "";
+
 /// Nobody rings longer. What is set aside before an answer is enough for a talk that begins within it.
 const RINGS_MS: u64 = 600_000;
 
@@ -179,8 +182,7 @@ impl Call {
         self.attempts.values().filter_map(|attempt| {
             let charge = attempt.charge.as_ref()?;
             let reserved = attempt.set_aside(charge, charge.paid_s);
-            let is_way_out = attempt.end.is_none() && !charge.is_inbound();
-            Some((self.payer(attempt), Exposure { calls: is_way_out.into(), reserved }))
+            Some((self.payer(attempt), Exposure { calls: attempt.end.is_none().into(), reserved }))
         })
     }
 
@@ -193,11 +195,13 @@ impl Call {
         })
     }
 
-    /// The number that pays for this attempt.
+    /// The number that pays for this attempt, or [`WHOLE_TENANT`].
     pub(crate) fn payer<'a>(&'a self, attempt: &'a Attempt) -> &'a str {
-        let party =
-            if attempt.is_inbound_charge() { &attempt.to } else { attempt.by.as_ref().unwrap_or(&self.from) };
-        &party.number
+        if attempt.is_inbound_charge() {
+            WHOLE_TENANT
+        } else {
+            &attempt.by.as_ref().unwrap_or(&self.from).number
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tandem_sip::message::Message;
-use tandem_state::{CallNote, Cause, ClusterTime, LegId, Refusal, Reply};
+use tandem_state::{CallNote, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
 use super::asked::Asked;
 use super::leg::{Leg, Stage};
@@ -252,11 +252,27 @@ impl Call {
             self.bye(id, cause);
             return self.over_when_done();
         }
-        let is_young = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
-        if self.has_moved() && self.attempt.answer.is_some_and(is_young) {
-            // It rang at a node that was lost: the caller may have given up there.
-            self.attempt.answer = None;
+        if self.may_have_given_up(now) && !self.is_charged() {
+            self.forget_answer();
         }
         self.finish(now, Cause::Unreachable);
+    }
+
+    /// It rang at a node that was lost: a caller who sends no ACK may have given up there.
+    fn may_have_given_up(&self, now: Now) -> bool {
+        let is_young = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
+        self.has_moved() && self.attempt.answer.is_some_and(is_young)
+    }
+
+    fn is_charged(&self) -> bool {
+        self.attempt.charge.is_some() || self.inbound.is_some()
+    }
+
+    /// Where money is at stake, his sound tells whether he had.
+    pub(super) fn forget_unheard_answer(&mut self, now: Now, quality: Quality) {
+        let is_unreached = self.attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Unreachable);
+        if is_unreached && self.is_charged() && quality.caller_packets == 0 && self.may_have_given_up(now) {
+            self.forget_answer();
+        }
     }
 }

@@ -116,6 +116,12 @@ impl Call {
         }
     }
 
+    /// The caller never heard of that.
+    pub(super) fn forget_answer(&mut self) {
+        self.attempt.answer = None;
+        self.inbound.iter_mut().for_each(|inbound| inbound.answer = None);
+    }
+
     /// Those that become CDRs.
     pub(super) fn attempts(&self) -> impl Iterator<Item = &Attempt> {
         let all = self.tries.iter().chain([&self.attempt]).chain(self.inbound.as_deref());

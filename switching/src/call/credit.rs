@@ -63,7 +63,9 @@ impl Call {
 
     fn is_owed(&self, leg: &Leg) -> bool {
         let is_his = |attempt: &Attempt| attempt.to.number == leg.party.number;
-        self.attempts().any(|attempt| is_his(attempt) && self.credit.owed.contains(&attempt.number))
+        let is_caller_unpaid = self.inbound.is_some() && self.create == Creation::Pending;
+        is_caller_unpaid
+            || self.attempts().any(|attempt| is_his(attempt) && self.credit.owed.contains(&attempt.number))
     }
 
     /// What the log may hear of: money is asked for by itself, for what is refused is not written.
@@ -124,6 +126,10 @@ impl Call {
             .into_iter()
             .partition(|(id, _)| self.callees.iter().any(|leg| leg.id == *id && leg.is_by(full)));
         self.credit.unsent = others;
+        if at_full.is_empty() && self.create == Creation::Pending {
+            // It is the trunk that has brought the call.
+            return false;
+        }
         let mut in_vain = Vec::new();
         for (id, request) in at_full {
             let is_free = |next: &Target| next.line.as_ref().is_none_or(|line| line.trunk != *full);
@@ -199,6 +205,8 @@ impl Call {
     pub(super) fn credit_due(&mut self, now: Now) {
         let Some(paid) = self.credit.paid else { return };
         if now.steady_ms >= paid.until_ms {
+            // A node that was frozen finds this late.
+            self.outage_ms = self.outage_ms.max(now.steady_ms - paid.until_ms);
             return self.finish(now, self.credit.used_up.unwrap_or(Cause::NodeLost));
         }
         if self.credit_at().is_none_or(|at| at > now.steady_ms) || paid.is_asked {

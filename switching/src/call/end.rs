@@ -86,8 +86,7 @@ impl Call {
         }
         if matches!(self.caller.stage, Stage::Invited { .. }) {
             // What the caller never heard of is no answer.
-            self.attempt.answer = None;
-            self.inbound.iter_mut().for_each(|inbound| inbound.answer = None);
+            self.forget_answer();
         }
         if self.attempts().next().is_none() {
             self.attempt.number = 1;
@@ -248,9 +247,10 @@ impl Call {
     }
 
     /// The media session's figures are the last thing that the CDR waits for.
-    pub(super) fn figures(&mut self, _now: Now, quality: Quality) {
+    pub(super) fn figures(&mut self, now: Now, quality: Quality) {
         let Phase::Ending { figures: figures @ false, retry_ms } = &mut self.phase else { return };
         (*figures, *retry_ms) = (true, None);
+        self.forget_unheard_answer(now, quality);
         if self.attempt.answer.is_some() {
             self.attempt.quality = Some(quality);
         }

@@ -1,6 +1,7 @@
 //! Phones that send their calls elsewhere (3xx, RFC 3261 section 8.1.3.4), as desk phones do when somebody sets them to. The new target is
 //! dialled for whoever has the phone: by his rights, and on his bill.
 
+use tandem_callflow::Event;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
@@ -58,7 +59,9 @@ impl Call {
         let Stage::Invited { invite, .. } = &self.caller.stage else { return false };
         let domain =
             NameAddr::parse(called).ok().and_then(|called| Some(called.parse_uri().ok()?.host.to_owned()));
-        let (Some(place), Some(domain)) = (Place::put_through(number), domain) else { return false };
+        let (Some(mut place), Some(domain)) = (Place::put_through(number), domain) else { return false };
+        // Its one step has begun, or it would ring the number once more when that fails.
+        place.progress.take(&place.flow.steps, Event::Began);
         let shown = identity::of_caller(&self.from, &domain, invite);
         self.running = Some(Box::new(Running::new(place, shown, domain)));
         true

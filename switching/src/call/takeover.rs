@@ -136,7 +136,7 @@ impl Call {
             attempt,
             tries: Vec::new(),
             inbound: None,
-            outage_ms: record.outage_ms,
+            outage_ms: record.lost.map_or(0, |lost| now.cluster.since_ms(lost)),
             running,
             early: None,
             exchange: None,

@@ -96,7 +96,7 @@ fn what_is_left_out_is_untouched_and_a_limit_left_out_is_none() {
     assert_eq!(planned(&state, r#"{"tenants": []}"#), [""; 0]);
     assert_eq!(planned(&state, r#"{}"#), [""; 0]);
     let file = read(r#"{"tenants": [{"name": "acme", "limits": {"registrations": 5}}]}"#);
-    assert_eq!(applied(&mut state, &file, false), ["~ tenant acme limits"]);
+    assert_eq!(applied(&mut state, &file, false), ["~ tenant acme limits (now without calls)"]);
     let limits = Limits { registrations: Some(5), ..Limits::default() };
     assert_eq!(state.tenant_by_name("acme").unwrap().1.limits, limits);
 }

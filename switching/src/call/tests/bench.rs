@@ -125,6 +125,9 @@ impl Bench {
                 self.input(Input::EndSilent { end, since_ms });
             }
             ["media", "figures"] => self.input(Input::MediaFigures(Quality::default())),
+            ["media", "figures", "with", "sound"] => {
+                self.input(Input::MediaFigures(Quality { caller_packets: 50, ..Quality::default() }))
+            }
             ["lost"] => self.input(Input::Lost),
             ["leased", "anew"] => self.input(Input::Leased { epoch: NodeEpoch(2) }),
             ["caller", "gone"] => self.input(Input::CallerGone),

@@ -22,7 +22,7 @@ pub(super) fn keep(record: &mut Option<Record>, command: &Command) {
                 tape: None,
                 observes: None,
                 is_led_on: false,
-                outage_ms: 0,
+                lost: None,
                 appointment: String::new(),
                 id: new.id,
                 interaction: new.interaction,
