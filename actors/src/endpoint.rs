@@ -5,7 +5,6 @@
 //! ([`crate::endpoints`]).
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_sip::method::Method;
@@ -15,8 +14,8 @@ use tandem_switching::endpoint::{Endpoint, Input, Output, Request};
 use tandem_switching::errand::WriteCdr;
 use tandem_switching::reception::{self, Joins, NewCall};
 use tandem_switching::{call, qualify, registration};
-use tokio::task::JoinHandle;
 
+use crate::alarm::Alarm;
 use crate::counted::counted;
 use crate::errands;
 use crate::ports::{CallPorts, open_end};
@@ -59,7 +58,7 @@ pub(crate) struct Serving {
     /// Which of the node's endpoints this is.
     nth: usize,
     endpoint: Endpoint,
-    timer: Option<(u64, JoinHandle<()>)>,
+    alarm: Alarm,
 }
 
 impl Actor for EndpointActor {
@@ -72,27 +71,21 @@ impl Actor for EndpointActor {
         myself: ActorRef<Order>,
         (shared, nth): Self::Arguments,
     ) -> Result<Serving, ActorProcessingErr> {
-        shared.endpoints.begins(nth, myself);
+        shared.endpoints.begins(nth, myself.clone());
         let product = shared.settings.product.clone();
         let endpoint = Endpoint::new(product, shared.draw(), shared.endpoints.len());
-        Ok(Serving { shared, nth, endpoint, timer: None })
+        let alarm = Alarm::new(move || drop(myself.cast(Order::Timer)));
+        Ok(Serving { shared, nth, endpoint, alarm })
     }
 
     async fn handle(
         &self,
-        myself: ActorRef<Order>,
+        _: ActorRef<Order>,
         order: Order,
         serving: &mut Serving,
     ) -> Result<(), ActorProcessingErr> {
         serving.obey(order);
-        serving.arm(&myself);
-        Ok(())
-    }
-
-    async fn post_stop(&self, _: ActorRef<Order>, serving: &mut Serving) -> Result<(), ActorProcessingErr> {
-        if let Some((_, timer)) = serving.timer.take() {
-            timer.abort();
-        }
+        serving.arm();
         Ok(())
     }
 }
@@ -107,7 +100,7 @@ impl Serving {
             Order::Input(input) => self.input(input),
             Order::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
             Order::Timer => {
-                self.timer = None;
+                self.alarm.clear();
                 let view = self.shared.cluster.view();
                 self.endpoint.handle_timeout(&self.shared.known(&view));
             }
@@ -261,22 +254,10 @@ impl Serving {
 
     // ---- timer ----
 
-    fn arm(&mut self, myself: &ActorRef<Order>) {
+    fn arm(&mut self) {
         let now_ms = self.shared.now().steady_ms;
-        let Some(deadline) = self.endpoint.poll_timeout(now_ms) else { return };
-        if let Some((armed, timer)) = &self.timer {
-            if *armed <= deadline {
-                return;
-            }
-            timer.abort();
-        }
-        let wait = Duration::from_millis(deadline.saturating_sub(now_ms).max(TIMER_GRAIN_MS));
-        let actor = myself.clone();
-        let timer = tokio::spawn(async move {
-            tokio::time::sleep(wait).await;
-            let _ = actor.cast(Order::Timer);
-        });
-        self.timer = Some((deadline, timer));
+        let Some(deadline_ms) = self.endpoint.poll_timeout(now_ms) else { return };
+        self.alarm.set_at_latest(now_ms, deadline_ms.max(now_ms + 1).next_multiple_of(TIMER_GRAIN_MS));
     }
 }
 
@@ -290,5 +271,6 @@ fn tell_refused(command: &Command) {
     }
 }
 
-/// Transaction timers that are due within this are served by one wake-up; T1 is a hundred times as long.
-const TIMER_GRAIN_MS: u64 = 5;
+/// Transaction timers of all endpoints are served together, at multiples of this. Most of them only forget a transaction; the shortest
+/// (T1) is 25 times as long.
+const TIMER_GRAIN_MS: u64 = 20;

@@ -6,6 +6,7 @@
 //! `tenants` (restarts). RTP never passes through here; media does not share an actor's fate.
 
 mod addresses;
+mod alarm;
 mod appointments;
 mod calendars;
 mod calls;

@@ -5,13 +5,12 @@
 
 use std::marker::PhantomData;
 use std::sync::Arc;
-use std::time::Duration;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_state::TenantId;
 use tandem_switching::{Machine, Now};
-use tokio::task::JoinHandle;
 
+use crate::alarm::Alarm;
 use crate::registry::Member;
 use crate::slot::{Slot, Wake};
 
@@ -52,7 +51,7 @@ impl<P> MachineActor<P> {
 pub(crate) struct Running<P: Ports> {
     slot: Arc<Slot<P::Machine>>,
     ports: Arc<P>,
-    timer: Option<(u64, JoinHandle<()>)>,
+    alarm: Alarm,
 }
 
 impl<P: Ports> Actor for MachineActor<P> {
@@ -67,7 +66,9 @@ impl<P: Ports> Actor for MachineActor<P> {
     ) -> Result<Self::State, ActorProcessingErr> {
         slot.set_actor(myself.clone());
         myself.cast(Wake::Timer)?;
-        Ok(Running { slot, ports, timer: None })
+        // A stopped actor needs no waking.
+        let alarm = Alarm::new(move || drop(myself.cast(Wake::Timer)));
+        Ok(Running { slot, ports, alarm })
     }
 
     async fn handle(
@@ -77,7 +78,7 @@ impl<P: Ports> Actor for MachineActor<P> {
         running: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
         if wake == Wake::Timer {
-            running.timer = None;
+            running.alarm.clear();
             running.step(Machine::handle_timeout);
         }
         while let Some(input) = running.slot.next() {
@@ -85,20 +86,10 @@ impl<P: Ports> Actor for MachineActor<P> {
         }
         let look = |machine: &P::Machine| (machine.is_finished(), machine.poll_timeout());
         let (is_finished, deadline) = running.slot.with(look);
-        match is_finished {
-            true => myself.stop(None),
-            false => running.arm(&myself, deadline),
-        }
-        Ok(())
-    }
-
-    async fn post_stop(
-        &self,
-        _myself: ActorRef<Wake>,
-        running: &mut Self::State,
-    ) -> Result<(), ActorProcessingErr> {
-        if let Some((_, timer)) = running.timer.take() {
-            timer.abort();
+        match deadline {
+            _ if is_finished => myself.stop(None),
+            Some(deadline_ms) => running.alarm.set(running.ports.now().steady_ms, deadline_ms),
+            None => running.alarm.clear(),
         }
         Ok(())
     }
@@ -114,24 +105,5 @@ impl<P: Ports> Running<P> {
         for output in outputs {
             self.ports.carry_out(&self.slot, output);
         }
-    }
-
-    /// One timer at a time. A deadline that moved later is found when the earlier timer fires.
-    fn arm(&mut self, myself: &ActorRef<Wake>, deadline: Option<u64>) {
-        let Some(deadline) = deadline else { return };
-        if let Some((armed, timer)) = &self.timer {
-            if *armed <= deadline {
-                return;
-            }
-            timer.abort();
-        }
-        let wait = Duration::from_millis(deadline.saturating_sub(self.ports.now().steady_ms));
-        let actor = myself.clone();
-        let timer = tokio::spawn(async move {
-            tokio::time::sleep(wait).await;
-            // A stopped actor needs no waking.
-            let _ = actor.cast(Wake::Timer);
-        });
-        self.timer = Some((deadline, timer));
     }
 }

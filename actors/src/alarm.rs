@@ -1,0 +1,100 @@
+//! An actor's one timer. It has no task of its own: each task that is spawned or aborted may wake a sleeping thread, and that costs more
+//! than most steps of a machine.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Wake, Waker};
+use std::time::Duration;
+
+use tokio::time::Sleep;
+
+/// See the module. Deadlines are milliseconds of the steady clock. It may ring early, so its owner sets it again after each ring.
+pub(crate) struct Alarm {
+    bell: Waker,
+    armed: Option<(u64, Pin<Box<Sleep>>)>,
+}
+
+struct Bell<F>(F);
+
+impl<F: Fn()> Wake for Bell<F> {
+    fn wake(self: Arc<Self>) {
+        (self.0)();
+    }
+}
+
+impl Alarm {
+    /// `ring` runs on the runtime's timer, and must not wait.
+    pub(crate) fn new(ring: impl Fn() + Send + Sync + 'static) -> Alarm {
+        Alarm { bell: Arc::new(Bell(ring)).into(), armed: None }
+    }
+
+    /// Rings at `deadline_ms`, and no longer at the time before.
+    pub(crate) fn set(&mut self, now_ms: u64, deadline_ms: u64) {
+        if self.deadline_ms() == Some(deadline_ms) {
+            return;
+        }
+        let mut sleep =
+            Box::pin(tokio::time::sleep(Duration::from_millis(deadline_ms.saturating_sub(now_ms))));
+        if sleep.as_mut().poll(&mut Context::from_waker(&self.bell)).is_ready() {
+            self.bell.wake_by_ref();
+        }
+        self.armed = Some((deadline_ms, sleep));
+    }
+
+    /// Rings at `deadline_ms`, unless it rings sooner anyway.
+    pub(crate) fn set_at_latest(&mut self, now_ms: u64, deadline_ms: u64) {
+        self.set(now_ms, self.deadline_ms().map_or(deadline_ms, |armed_ms| armed_ms.min(deadline_ms)));
+    }
+
+    /// It has rung, or is not wanted any more.
+    pub(crate) fn clear(&mut self) {
+        self.armed = None;
+    }
+
+    fn deadline_ms(&self) -> Option<u64> {
+        self.armed.as_ref().map(|(deadline_ms, _)| *deadline_ms)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::mpsc;
+    use tokio::time::{Instant, timeout};
+
+    use super::*;
+
+    /// When an alarm rings that was treated so, in milliseconds.
+    async fn rings(treat: impl FnOnce(&mut Alarm)) -> Vec<u128> {
+        let (began, (ring, mut rung)) = (Instant::now(), mpsc::unbounded_channel());
+        let mut alarm = Alarm::new(move || ring.send(()).unwrap());
+        treat(&mut alarm);
+        let mut times = Vec::new();
+        while timeout(Duration::from_secs(60), rung.recv()).await.is_ok() {
+            times.push(began.elapsed().as_millis());
+        }
+        times
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn it_rings_once_at_the_time_that_was_set_last() {
+        assert_eq!(rings(|alarm| [200, 900].into_iter().for_each(|at| alarm.set(100, at))).await, [800]);
+        assert_eq!(rings(|alarm| [900, 200].into_iter().for_each(|at| alarm.set(100, at))).await, [100]);
+        assert_eq!(rings(|alarm| alarm.set(100, 50)).await, [0]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_deadline_that_keeps_moving_does_not_put_it_off() {
+        let moving =
+            |alarm: &mut Alarm| [300, 200, 900].into_iter().for_each(|at| alarm.set_at_latest(0, at));
+        assert_eq!(rings(moving).await, [200]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn one_that_is_cleared_is_silent() {
+        let cleared = |alarm: &mut Alarm| {
+            alarm.set(0, 200);
+            alarm.clear();
+        };
+        assert!(rings(cleared).await.is_empty());
+    }
+}
