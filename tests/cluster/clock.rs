@@ -36,6 +36,19 @@ fn after_a_stop_of_two_hours_time_has_gone_on_and_what_was_due_is_over() {
 }
 
 #[test]
+fn a_short_stop_of_all_nodes_is_not_missing_from_cluster_time() {
+    let demo = Demo::start(167);
+    demo.kill_guards(&[1, 2, 3]);
+    std::thread::sleep(Duration::from_secs(2));
+    (1..=3).for_each(|node| demo.restart(node));
+    // Drawn towards the clocks by a thousandth, it would take half an hour.
+    eventually(LONG, "cluster time is that of the clocks", || {
+        let (_, what) = demo.finding(2, 2, "cluster time")?;
+        what.split(' ').next()?.parse::<u64>().ok().filter(|off_ms| *off_ms < 1_000)
+    });
+}
+
+#[test]
 fn one_node_with_a_wrong_clock_bends_nothing_and_does_not_lead() {
     let demo = Demo::start(54);
     let account = demo.account();

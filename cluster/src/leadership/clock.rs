@@ -22,6 +22,9 @@ const LEAK: i128 = 500;
 
 /// More missing than this is stepped, not slewed.
 pub(crate) const STEP_MS: u64 = 5_000;
+/// The same when a process leads for the first time. After a start of all nodes the time without them is missing, and calls that went on
+/// would be billed without it; a later step would add it to other calls.
+pub(crate) const FIRST_STEP_MS: u64 = 250;
 
 impl Clock {
     /// A stamp was applied at `boot_us` of the boot-time clock.

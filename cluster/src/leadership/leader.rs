@@ -16,7 +16,7 @@ use tandem_state::{Batch, ClusterTime, Command, NodeId, Principal, Proposal};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::leadership::clock::{STEP_MS, median_of_quorum};
+use crate::leadership::clock::{FIRST_STEP_MS, STEP_MS, median_of_quorum};
 use crate::leadership::lease::Lanes;
 use crate::leadership::preference::Reign;
 use crate::node::Node;
@@ -51,11 +51,12 @@ type Written = oneshot::Receiver<ClientWriteResult<Types>>;
 pub(crate) async fn gather(node: Arc<Node>, mut lanes: Lanes) {
     let group_limit = GroupLimit::new();
     let mut step_tried: Option<Instant> = None;
+    let mut step_ms = FIRST_STEP_MS;
     let mut waiting = Gathered::default();
     while let Some((permit, mut gathered)) = next_entry(&group_limit, &mut waiting, &mut lanes).await {
         let may_ask = permit.is_some() && step_tried.is_none_or(|at| at.elapsed() > STEP_PAUSE);
-        if may_ask && node.shared.missing_ms() > STEP_MS {
-            let mut asked = std::pin::pin!(step_time(&node));
+        if may_ask && node.shared.missing_ms() > step_ms {
+            let mut asked = std::pin::pin!(step_time(&node, step_ms));
             let step = loop {
                 match beside_leases(asked.as_mut(), &mut lanes.leases).await {
                     ControlFlow::Continue(of_leases) => write(&node, None, of_leases).await,
@@ -64,6 +65,9 @@ pub(crate) async fn gather(node: Arc<Node>, mut lanes: Lanes) {
             };
             step_tried = step.is_none().then(Instant::now);
             gathered.proposals.splice(0..0, step);
+        }
+        if may_ask && node.leader_hint() == Some(node.id()) {
+            step_ms = STEP_MS;
         }
         write(&node, permit, gathered).await;
     }
@@ -188,12 +192,12 @@ fn weight(proposal: &Proposal) -> usize {
     encode(proposal).len()
 }
 
-/// Cluster time is far behind this node's clock: is it, by the median of a quorum?
-async fn step_time(node: &Node) -> Option<Proposal> {
+/// Cluster time is more than `step_ms` behind this node's clock: is it, by the median of a quorum?
+async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
     let walls = node.walls(&node.measured().await).into_iter().map(|(_, wall_ms)| wall_ms).collect();
     let median = median_of_quorum(walls, node.quorum_size());
     let now = node.shared.now();
-    match median.map(ClusterTime).filter(|to| to.since_ms(now) > STEP_MS) {
+    match median.map(ClusterTime).filter(|to| to.since_ms(now) > step_ms) {
         Some(to) => {
             tracing::info!(
                 from = now.0,
@@ -207,6 +211,7 @@ async fn step_time(node: &Node) -> Option<Proposal> {
             node.shared.pending.forget(seq);
             proposal
         }
+        None if node.shared.missing_ms() <= STEP_MS => None,
         None => {
             tracing::warn!(
                 "this node's clock is far ahead of cluster time, and no quorum of clocks agrees with it"
