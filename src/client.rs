@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use tandem_api::{List, Problem};
 
 use crate::failure::{refused, usage};
+use crate::output::plain;
 
 /// An answer must come within this, and the next piece of one that takes longer.
 const TIMEOUT: Duration = Duration::from_secs(40);
@@ -254,6 +255,10 @@ async fn judged(response: Response) -> anyhow::Result<Response> {
         _ => "",
     };
     let what = match response.json::<Problem>().await {
+        Ok(Problem { errors, .. }) if !errors.is_empty() => {
+            let lines: Vec<String> = errors.iter().map(|error| plain(error)).collect();
+            return Err(refused("nothing is taken, because of these rows:", lines.join("\n  ")));
+        }
         Ok(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
         Ok(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),
         Err(_) => format!("the node answered {status}"),

@@ -28,6 +28,7 @@ mod server;
 mod session;
 mod spoken;
 mod switch;
+mod table;
 pub mod time;
 pub mod token;
 pub mod views;

@@ -8,6 +8,8 @@ use tandem_state::bounds::cut;
 use tandem_state::config::Rate;
 use tandem_state::money::{Increments, Money};
 
+use crate::table::{BadTable, delimiter, plain};
+
 /// What a column can mean.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Column {
@@ -122,13 +124,13 @@ pub(crate) struct PriceList {
 
 /// Reads a list. `named` says which header is meant, such as `per_minute=Rate USD`. The error names each bad row by line, column and
 /// reason.
-pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<PriceList, String> {
+pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<PriceList, BadTable> {
     let text = plain(text)?;
     let mut reader =
         ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
     let headers: Vec<String> = match reader.byte_headers() {
         Ok(headers) => headers.iter().map(|name| String::from_utf8_lossy(name).into_owned()).collect(),
-        Err(error) => return Err(format!("it can't be read as CSV: {error}")),
+        Err(error) => return Err(format!("it can't be read as CSV: {error}").into()),
     };
     let columns = columns(&headers, named)?;
     // Carriers mean money by this word, or seconds.
@@ -143,14 +145,16 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
         match reader.read_byte_record(&mut row) {
             Ok(true) => {}
             Ok(false) => break,
-            Err(error) => return Err(format!("it can't be read as CSV: {error}")),
+            Err(error) => return Err(format!("it can't be read as CSV: {error}").into()),
         }
         let line = row.position().map_or(0, |at| line_of(text, at));
         if row.iter().all(<[u8]>::is_empty) {
             continue;
         }
         if row.as_slice().iter().any(|byte| b"\r\n".contains(byte)) {
-            return Err(format!("line {line}: a quote is not closed there, and would swallow the next rows"));
+            return Err(
+                format!("line {line}: a quote is not closed there, and would swallow the next rows").into()
+            );
         }
         let read = rate(&row, &columns, &headers, currency).and_then(|rate| {
             if rate.minimum > Money(0)
@@ -178,7 +182,7 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
             }
         }
         if rates.len() > ROWS_MAX {
-            return Err(format!("it has more than {ROWS_MAX} rows"));
+            return Err(format!("it has more than {ROWS_MAX} rows").into());
         }
     }
     if bad_count > bad.len() {
@@ -190,17 +194,9 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
         .filter(|(at, name)| !name.is_empty() && !columns.values().any(|read| read == at));
     let unread = unread.take(UNREAD_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
     match (bad.is_empty(), rates.is_empty()) {
-        (false, _) => Err(bad.join("; ")),
-        (true, true) => Err("it has no rows".to_owned()),
+        (false, _) => Err(BadTable(bad)),
+        (true, true) => Err("it has no rows".to_owned().into()),
         (true, false) => Ok(PriceList { rates, unread }),
-    }
-}
-
-/// A table without the mark that some programs put before it.
-pub(crate) fn plain(text: &[u8]) -> Result<&[u8], String> {
-    match text {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err("it is UTF-16: save it as CSV in UTF-8".to_owned()),
-        _ => Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)),
     }
 }
 
@@ -209,14 +205,6 @@ fn line_of(text: &[u8], at: &csv::Position) -> u64 {
     let rest = usize::try_from(at.byte()).ok().and_then(|start| text.get(start..)).unwrap_or_default();
     let empty = rest.iter().take_while(|byte| b"\r\n".contains(byte)).filter(|byte| **byte == b'\n');
     at.line() + u64::try_from(empty.count()).unwrap_or(0)
-}
-
-/// What stands most often in the first line between its words.
-pub(crate) fn delimiter(text: &[u8]) -> u8 {
-    let first =
-        text.split(|byte| *byte == b'\n').find(|line| !line.trim_ascii().is_empty()).unwrap_or_default();
-    let count = |delimiter: &u8| first.iter().filter(|byte| *byte == delimiter).count();
-    b"|\t;,".iter().copied().max_by_key(count).unwrap_or(b',')
 }
 
 fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usize>, String> {
@@ -334,14 +322,26 @@ fn rate(
     })
 }
 
-/// `44`, `+44` and `0044` are the same.
+/// `44`, `+44` and `0044` are the same, and `44 20` is `4420`.
 fn prefix(text: &str) -> Result<String, String> {
+    if is_list(text) {
+        return Err(format!(
+            "{text:?} may be several prefixes: give each a row, or write one without blanks"
+        ));
+    }
     let digits: String = text.chars().filter(|c| *c != ' ').collect();
     let digits = digits.strip_prefix('+').or_else(|| digits.strip_prefix("00")).unwrap_or(&digits);
     let fits = (1..=15).contains(&digits.len())
         && digits.bytes().all(|b| b.is_ascii_digit())
         && !digits.starts_with('0');
     if fits { Ok(format!("+{digits}")) } else { Err(format!("{text:?} is no prefix such as 4420")) }
+}
+
+/// Such as `4420 4421`: what stands before the blank is too long for a country's code, or the next group begins alike.
+fn is_list(text: &str) -> bool {
+    let mut groups = text.split_whitespace().map(|group| group.trim_start_matches(['+', '0']));
+    let Some((first, next)) = groups.next().zip(groups.next()) else { return false };
+    first.len() > 3 || (first.len() == 3 && next.len() == 3 && first.get(..2) == next.get(..2))
 }
 
 /// `60/1`; `60` is `60/60`.
@@ -356,7 +356,7 @@ mod tests {
     use super::*;
 
     fn prices(text: &str) -> Result<Vec<(String, String)>, String> {
-        let rates = read(text.as_bytes(), &[], "GBP")?.rates;
+        let rates = read(text.as_bytes(), &[], "GBP").map_err(|bad| bad.to_string())?.rates;
         Ok(rates.into_iter().map(|rate| (rate.prefix, rate.per_minute.to_string())).collect())
     }
 
@@ -391,6 +391,8 @@ mod tests {
         for (text, told) in [
             ("code,rate,name\n44,1,\"UK\n447,9,mobile\n", "line 2: a quote is not closed"),
             ("code,rate\n441-449,1\n", "is no prefix"),
+            ("code,rate\n4420 4421,1\n", "may be several prefixes"),
+            ("code,rate\n+447 448,1\n", "may be several prefixes"),
             ("code,rate,currency\n44,1,USD\n", "another currency than the deck's, GBP"),
             ("code,rate,Effective Date\n44,1,2027-01-01\n", "--since"),
         ] {
@@ -435,7 +437,9 @@ mod tests {
             let why = prices(text).unwrap_err();
             assert!(why.contains(told), "{text}: {why}");
         }
-        assert!(read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().contains("there are: a, b"));
+        assert!(
+            read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("there are: a, b")
+        );
         assert!(read(b"a,b\n", &["prize=a".into()], "GBP").is_err());
     }
 

@@ -10,6 +10,7 @@ use tandem_state::Refusal;
 use utoipa::ToSchema;
 
 use crate::switch::HangupError;
+use crate::table::BadTable;
 
 /// An error (RFC 9457), sent as `application/problem+json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -18,7 +19,8 @@ pub struct Problem {
     #[serde(rename = "type")]
     pub kind: String,
     /// The kind in words; the same for all problems of the kind.
-    pub title: String,
+    #[schema(value_type = String)]
+    pub title: Box<str>,
     /// The HTTP status.
     pub status: u16,
     /// What was wrong this time.
@@ -26,6 +28,10 @@ pub struct Problem {
     /// The member of the request that was wrong.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
+    /// The parts of `detail`, where several things were wrong: each bad row of a table.
+    #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub errors: Box<[String]>,
     /// Try again after so many seconds; also in `Retry-After`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_s: Option<u32>,
@@ -35,10 +41,11 @@ impl Problem {
     fn new(status: StatusCode, name: &str, title: &str, detail: impl Into<String>) -> Problem {
         Problem {
             kind: format!("urn:tandem:problem:{name}"),
-            title: title.to_owned(),
+            title: title.into(),
             status: status.as_u16(),
             detail: detail.into(),
             field: None,
+            errors: Box::default(),
             retry_after_s: None,
         }
     }
@@ -169,6 +176,13 @@ impl IntoResponse for Problem {
             headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer realm=\"tandem\""));
         }
         response
+    }
+}
+
+impl From<BadTable> for Problem {
+    fn from(bad: BadTable) -> Problem {
+        let problem = Problem::invalid("body", bad.to_string());
+        if bad.0.len() > 1 { Problem { errors: bad.0.into(), ..problem } } else { problem }
     }
 }
 

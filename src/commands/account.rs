@@ -8,7 +8,7 @@ use tandem_api::views::{
 
 use crate::cli::{EntryArgs, Format};
 use crate::client::{Client, segment};
-use crate::output::{print, show, table};
+use crate::output::{plain, print, show, table};
 
 pub(super) async fn balance(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
     let Some(tenant) = tenant else { return balances(client, format).await };
@@ -99,15 +99,20 @@ pub(super) async fn blocks(client: Client, tenant: Option<String>, format: Forma
         match blocks.items.is_empty() {
             true => "no extension is blocked\n".to_owned(),
             false => table(
-                ["TENANT", "EXTENSION", "WHY", "SINCE"],
-                rows.map(|one| [one.tenant, one.extension, one.why, one.since]),
+                ["TENANT", "EXTENSION", "WHY", "SINCE", "FORWARDS TO"],
+                rows.map(|one| [one.tenant, one.extension, one.why, one.since, one.forwards.join(" ")]),
             ),
         }
     })
 }
 
 pub(super) async fn lift_block(client: Client, tenant: String, extension: String) -> anyhow::Result<()> {
-    let path = format!("/v1/tenants/{}/blocks/{}", segment(&tenant), segment(&extension));
-    client.delete(&path).await?;
-    print(&format!("{extension} of {tenant} may call outside again\n"))
+    let path = super::scoped(Some(&tenant), "blocks");
+    let blocks: List<BlockView> = client.list(&path, &[], usize::MAX).await?;
+    client.delete(&format!("{path}/{}", segment(&extension))).await?;
+    print(&format!("{extension} of {tenant} may call outside again\n"))?;
+    let lifted = blocks.items.iter().filter(|block| block.extension == extension);
+    lifted.flat_map(|block| &block.forwards).try_for_each(|to| {
+        print(&format!("it forwards calls to {}: ask its user whether a thief has set that\n", plain(to)))
+    })
 }

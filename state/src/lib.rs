@@ -9,6 +9,7 @@
 pub mod apply;
 pub mod archive;
 pub mod bounds;
+mod calling_code;
 pub mod command;
 pub mod config;
 pub mod event;
@@ -28,6 +29,7 @@ pub mod snapshot;
 pub mod tables;
 
 pub use apply::STRETCH_S;
+pub use calling_code::without_national_prefix;
 pub use command::{Batch, Command, Origin, Principal, Proposal};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;

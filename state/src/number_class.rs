@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use tandem_record::Record;
 use utoipa::ToSchema;
 
+use crate::calling_code::calling_code;
 use crate::config::Rate;
 
 /// A kind of number outside. A tenant calls those kinds that it is allowed to.
@@ -108,24 +109,15 @@ fn without_zero(number: &str) -> Option<String> {
     (shorter.len() < rest.len() && code != "+39").then(|| format!("{code}{shorter}"))
 }
 
-/// Country codes of one and two digits; all others have three.
-const SHORT_CODES: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
-    +57 +58 +60 +61 +62 +63 +64 +65 +66 +81 +82 +84 +86 +90 +91 +92 +93 +94 +95 +98";
-
 /// How the numbers of a number's country begin.
 pub(crate) fn country(number: &str) -> &str {
     // Behind +1 there are many.
     let island =
         listed(number).filter(|(prefix, _)| number.starts_with("+1") && prefix.len() == "+1242".len());
-    let short = |length: &usize| {
-        let code = number.get(..*length);
-        code.is_some_and(|code| SHORT_CODES.split(' ').any(|known| known == code))
-    };
-    let length = match island {
-        Some((prefix, NumberClass::International)) => prefix.len(),
-        _ => [2, 3].into_iter().find(short).unwrap_or(4),
-    };
-    number.get(..length).unwrap_or(number)
+    match island {
+        Some((prefix, NumberClass::International)) => prefix,
+        _ => calling_code(number),
+    }
 }
 
 #[cfg(test)]
@@ -160,6 +152,8 @@ mod tests {
             ("+25261234567", HighRisk),
             ("+12125550123", International),
             ("+19005550123", Premium),
+            ("+19765551234", Premium),
+            ("+491371234567", Premium),
             ("+19175550123", International),
         ] {
             assert_eq!(NumberClass::of(number, None, "44"), class, "{number}");

@@ -134,6 +134,16 @@ impl Rate {
     pub fn usual_price(&self) -> Money {
         self.tariff().price(USUAL_TALK_S).unwrap_or(Money(i64::MAX))
     }
+
+    /// By three minutes; where these cost the same, by shorter talks, which other increments make dearer; then by the price off peak.
+    pub fn is_dearer_than(&self, other: &Rate) -> bool {
+        let prices = |rate: &Rate| {
+            let talks =
+                [USUAL_TALK_S, 1, 61].map(|seconds| rate.tariff().price(seconds).unwrap_or(Money(i64::MAX)));
+            (talks, rate.off_peak.unwrap_or(rate.per_minute))
+        };
+        prices(self) > prices(other)
+    }
 }
 
 #[cfg(test)]
@@ -173,5 +183,18 @@ mod tests {
             .collect();
         let expected = [("+33", false, true), ("+49", true, false), ("+4420", true, true)];
         assert_eq!(told, expected.map(|(prefix, before, after)| (prefix.to_owned(), before, after)));
+    }
+
+    #[test]
+    fn longer_increments_at_the_same_price_are_dearer() {
+        let rate = |increments: &str| {
+            let row = format!(r#"{{"prefix":"+49","per_minute":"0.03","increments":"{increments}"}}"#);
+            serde_json::from_str::<Rate>(&row).unwrap()
+        };
+        for (dearer, cheaper) in [("60/60", "1/1"), ("30/6", "1/1"), ("60/60", "60/1")] {
+            assert!(
+                rate(dearer).is_dearer_than(&rate(cheaper)) && !rate(cheaper).is_dearer_than(&rate(dearer))
+            );
+        }
     }
 }

@@ -306,11 +306,16 @@ impl State {
 
     /// A callflow of a tenant, without the steps that its plans don't come with: a call that would go there ends.
     pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
-        let mut flow = self.config.flows.get(&(tenant, name.to_owned())).cloned()?;
+        let flow = self.config.flows.get(&(tenant, name.to_owned()))?;
+        Some(self.within_plans(tenant, Arc::clone(flow)))
+    }
+
+    /// Any callflow, without the steps that the tenant's plans don't come with.
+    pub fn within_plans(&self, tenant: TenantId, mut flow: Arc<Callflow>) -> Arc<Callflow> {
         while let Some(missing) = self.lacks(tenant, &*flow) {
             Arc::make_mut(&mut flow).leave_out(missing);
         }
-        Some(flow)
+        flow
     }
 
     /// An extension of a tenant.

@@ -59,6 +59,13 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     let (made, limit) = known.view.calls_made(tenant, from);
     steps.push(("caller", format!("{from} has made {made} of the calls that are up, and may make {limit}")));
     let is_emergency = known.view.is_emergency(tenant, dialled);
+    if !known.lease.holds && !is_emergency {
+        steps.push((
+            "node",
+            "it holds no lease, as without a quorum: it takes calls for help alone".to_owned(),
+        ));
+        return Explained { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
+    }
     match routing::outside(known.view, tenant, dialled) {
         Some(_) if is_emergency => {
             steps.push(("number", format!("{dialled} is for help: no rule, limit or price counts")));

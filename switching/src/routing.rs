@@ -139,9 +139,8 @@ fn unwilling(state: &State, tenant: TenantId, extension: &Extension, from: &str)
 
 /// Whether the forwards of an extension count for this caller: who takes its calls reaches it, and nobody comes so to where help is.
 fn diverts(state: &State, tenant: TenantId, extension: &Extension, from: &str) -> bool {
-    let forward = extension.forward.as_deref();
-    let to = forward.into_iter().flat_map(|one| [&one.always, &one.busy, &one.no_answer, &one.unreachable]);
-    to.filter(|to| !to.is_empty()).all(|to| to != from && !state.is_emergency(tenant, to))
+    let mut to = extension.forward.iter().flat_map(|forward| forward.targets());
+    to.all(|to| to != from && !state.is_emergency(tenant, to))
 }
 
 /// Finds whom `dialled` reaches for a user of `tenant`.
@@ -153,6 +152,11 @@ pub fn route(
     dialled: &str,
 ) -> Result<Route, NoRoute> {
     let unknown = |cause| NoRoute { to: Party { number: dialled.to_owned(), name: String::new() }, cause };
+    let served = |to: Party, place: Option<Place>| {
+        let place = place.ok_or_else(|| unknown(Cause::UnknownNumber))?;
+        let place = place.within_plans(state, tenant).ok_or_else(|| unknown(Cause::Forbidden))?;
+        Ok(Route::served(to, Some(place)))
+    };
     let own = match codes::read(dialled) {
         Some(Code::Messages) => Some(("Voicemail", Place::mailbox())),
         Some(Code::Set(setting)) => Some(("Settings", Place::set(setting))),
@@ -162,11 +166,7 @@ pub fn route(
         Some(Code::PickUp(_) | Code::Park(_) | Code::Move) | None => None,
     };
     if let Some((name, place)) = own {
-        if place.is_none() {
-            return Err(unknown(Cause::UnknownNumber));
-        }
-        let to = Party { number: dialled.to_owned(), name: name.to_owned() };
-        return Ok(Route::served(to, place));
+        return served(Party { number: dialled.to_owned(), name: name.to_owned() }, place);
     }
     let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
     let number = match e164(rules, dialled) {
@@ -187,8 +187,7 @@ pub fn route(
         Some((number, target @ (NumberTarget::Queue(name) | NumberTarget::Room(name)))) => {
             let to = Party { number: number.number.clone(), name: name.clone() };
             let is_room = matches!(target, NumberTarget::Room(_));
-            let place = if is_room { Place::room(name) } else { Place::queue(name) };
-            return Ok(Route::served(to, place));
+            return served(to, if is_room { Place::room(name) } else { Place::queue(name) });
         }
         Some((_, NumberTarget::Extension(extension))) => extension,
         None => dialled,
@@ -204,9 +203,8 @@ pub fn route(
         return Err(NoRoute { to, cause: Cause::Declined });
     }
     let is_busy = unwilling.is_some();
-    if let Some(place) =
-        Place::diverted(extension, is_busy).filter(|_| diverts(state, tenant, extension, from))
-    {
+    let diverted = Place::diverted(extension, is_busy).filter(|_| diverts(state, tenant, extension, from));
+    if let Some(place) = diverted.and_then(|place| place.within_plans(state, tenant)) {
         return Ok(Route::served(to, Some(place)));
     }
     if is_busy {

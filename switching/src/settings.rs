@@ -51,8 +51,9 @@ pub fn set(
         Setting::Forward { to, .. } if !is_there(state, tenant, to) => None,
         Setting::Forward { when, to } => {
             let known = state.extension(tenant, number).filter(|known| {
-                // Nobody would be there to type it.
-                !known.asks_pin || routing::outside(state, tenant, to).is_none()
+                // Nobody would be there to type the PIN; and a thief would go on calling by it when the block is lifted.
+                let may_call = !known.asks_pin && state.block_of(tenant, number).is_none();
+                may_call || routing::outside(state, tenant, to).is_none()
             })?;
             let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
             destination(&mut forward, *when).clone_from(to);

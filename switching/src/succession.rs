@@ -136,6 +136,7 @@ fn step(known: &Known<'_>, record: &state::Call) -> Option<Place> {
     }
     if let Some(number) = Place::diverted_by(&record.program) {
         let place = known.view.extension(record.tenant, number).and_then(|own| Place::diverted(own, false));
+        let place = place.and_then(|place| place.within_plans(known.view, record.tenant));
         return place.or_else(|| Place::put_through(number)).map(|place| place.at_step_of(&record.program));
     }
     let flow = known.view.callflow(record.tenant, &record.program.flow);

@@ -57,6 +57,11 @@ fn cases() -> Vec<(&'static str, String, &'static str)> {
         ("sends-away", says("302 Moved", "Contact: <sip:[local_ip]:9>\n", "") + ACK, "486 good"),
         ("without-a-description", answers(CONTACT, ""), "488 without-a-description"),
         ("with-an-odd-description", answers(CONTACT, "v=1\nm=\n"), "488 with-an-odd-description"),
+        (
+            "with-another-codec",
+            answers(CONTACT, &DESCRIPTION.replace("AVP 0", "AVP 18")),
+            "488 with-another-codec",
+        ),
         ("without-a-contact", answers("", DESCRIPTION), "200 without-a-contact"),
         ("hangs-up-at-once", says("200 OK", CONTACT, DESCRIPTION) + &sends(bye), "200 hangs-up-at-once"),
         ("to-another-request", elsewhere("[last_CSeq:]", "CSeq: 77 INVITE"), "486 good"),
@@ -77,7 +82,7 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
     let cases = cases();
     let trunk = |name: &str, at: SocketAddrV4, prefix: &str| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": [prefix]});
     let trunks =
-        cases.iter().zip(1..).map(|((name, ..), nth)| trunk(name, place(nth), &format!("+49{nth:02}")));
+        cases.iter().zip(1..).map(|((name, ..), nth)| trunk(name, place(nth), &format!("+493{nth:02}")));
     let config = json!({
         "trunks": trunks.chain([trunk("good", good, "+")]).collect::<Vec<Value>>(),
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"}}],
@@ -94,7 +99,7 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
     let mut phones: Vec<Phone> =
         (0..5).map(|nth| Phone::registered(&demo, &demo.account(), nth % 3 + 1)).collect();
     let called: Vec<_> = (1..=cases.len())
-        .map(|nth| (nth % 5, phones[nth % 5].call(&format!("0049{nth:02}1234567"))))
+        .map(|nth| (nth % 5, phones[nth % 5].call(&format!("00493{nth:02}1234567"))))
         .collect();
     let heard: Vec<u16> = called
         .into_iter()
@@ -113,7 +118,7 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
     });
     let cdrs = demo.items(1, "/v1/tenants/acme/cdrs");
     let trunk = |nth: usize| {
-        let number = format!("+49{nth:02}1234567");
+        let number = format!("+493{nth:02}1234567");
         cdrs.iter()
             .find(|cdr| cdr["to"] == number.as_str())
             .map_or("no CDR", |cdr| cdr["trunk"].as_str().expect("a name"))

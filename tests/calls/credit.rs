@@ -148,10 +148,16 @@ fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
     let mut rings = colleague_phone.rings();
     colleague_phone.answer(&mut rings, 486, "Busy Here");
     phones[0].expect(&mut inside, 486);
+    // He sets no forward any more, and one that he has set is named.
+    let mut sets = phones[0].call("*43+4930123456");
+    phones[0].expect(&mut sets, 603);
+    let forwarded = json!({"number": thief.number, "forward": {"no_answer": "+4930654321"}});
+    let config = json!({"tenants": [{"name": "acme", "extensions": [forwarded]}]});
+    assert_eq!(demo.ask(3, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
     let listed = demo.json(3, &["blocks", "list"]);
     assert_eq!(listed[0]["extension"], thief.number.as_str(), "{listed}");
-    let (code, _, errors) = demo.cli(3, &["blocks", "lift", &thief.tenant, &thief.number]);
-    assert_eq!(code, 0, "{errors}");
+    let (code, said, errors) = demo.cli(3, &["blocks", "lift", &thief.tenant, &thief.number]);
+    assert!(code == 0 && said.contains("forwards calls to +4930654321"), "{said}{errors}");
     eventually(SOON, "the lifted block", || demo.items(1, "/v1/blocks").is_empty().then_some(()));
     let mut again = phones[0].call("02079460123");
     let mut rings = outside.rings();

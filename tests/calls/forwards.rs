@@ -109,3 +109,43 @@ fn a_person_has_numbers_by_two_keys_speaks_to_phones_that_answer_and_calls_what_
         ann.expect(&mut out, 403);
     }
 }
+
+#[test]
+fn what_a_plan_sells_is_not_had_by_a_code_a_forward_or_a_number_without_that_plan() {
+    let demo = Demo::start(166);
+    let [a, b] = [(); 2].map(|()| demo.account());
+    let (mut ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 1));
+    let configure = |plans: &[&str]| {
+        let config = serde_json::json!({
+            "rate_decks": [{"name": "retail", "currency": "GBP"}],
+            "plans": [{"name": "plus", "currency": "GBP", "features": ["mailbox", "voicemail", "room"]}],
+            "tenants": [{
+                "name": "acme",
+                "currency": "GBP",
+                "account": {"rate_deck": "retail", "plans": plans},
+                "extensions": [{"number": b.number, "forward": {"always": "voicemail"}}],
+                "rooms": [{"name": "board"}],
+                "numbers": [{"number": "700", "to": {"room": "board"}}],
+            }],
+        });
+        let (status, said) =
+            demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+        assert_eq!(status, 200, "{said}");
+    };
+    configure(&[]);
+    for sold in ["*97", "700"] {
+        let mut out = ann.call(sold);
+        ann.expect(&mut out, 403);
+    }
+    let mut out = ann.call(&b.number);
+    let mut inc = ben.rings();
+    ben.answer(&mut inc, 486, "Busy Here");
+    ann.expect(&mut out, 486);
+
+    configure(&["plus"]);
+    for sold in ["*97", "700", &b.number] {
+        let mut out = ann.call(sold);
+        ann.expect(&mut out, 200);
+        ann.hang_up(&mut out);
+    }
+}

@@ -78,6 +78,8 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     await_decision(&demo, &[1, 3], "first");
     let (code, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930;0.02\n", &[]);
     assert!(code == 1 && errors.contains("line 2, column Rate: \"0,01\" is no amount"), "{errors}");
+    let (_, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930 4931;0.02\n", &[]);
+    assert_eq!(errors.lines().filter(|line| line.starts_with("  line ")).count(), 2, "{errors}");
     imported(&demo, "second", rows, &[]);
     await_decision(&demo, &[1, 3], "second");
     imported(&demo, "retail", "Germany;49;0.005\n", &[]);

@@ -13,9 +13,9 @@ use super::Shared;
 use crate::answer::Answer;
 use crate::change::{Upload, carry_out};
 use crate::edge::Here;
-use crate::price_list::{delimiter, plain};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::table::{BadTable, delimiter, plain};
 use crate::views::DeviceImportView;
 
 /// What a list may leave out.
@@ -42,7 +42,7 @@ const COLUMNS: [(&str, &[&str]); 4] = [
 const NAMED_MAX: usize = 20;
 
 /// Makes or changes a desk phone for each row of a CSV file with the columns `mac`, `vendor`, `model` and `extension`, of which the first alone
-/// is needed. All rows are taken, or none. A phone that is there already keeps what the list does not say.
+/// is needed where the query names `vendor` and `model`. All rows are taken, or none. A phone that is there already keeps what the list does not say.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices", params(("tenant" = String, Path), Usual),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = DeviceImportView)))]
 pub(crate) async fn import(
@@ -53,8 +53,7 @@ pub(crate) async fn import(
 ) -> Result<Answer<DeviceImportView>, Problem> {
     session.operator()?;
     let (tenant, own) = session.tenant(&name)?;
-    let devices = read(&bytes, &usual, &session.view, (tenant, &own.domain));
-    let devices = devices.map_err(|why| Problem::invalid("body", why))?;
+    let devices = read(&bytes, &usual, &session.view, (tenant, &own.domain))?;
     let rows = u32::try_from(devices.len()).unwrap_or(u32::MAX);
     let changes = devices.into_iter().map(|device| ConfigChange::put(name.as_str(), device)).collect();
     let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
@@ -66,7 +65,7 @@ fn read(
     usual: &Usual,
     view: &State,
     (tenant, domain): (TenantId, &str),
-) -> Result<Vec<Device>, String> {
+) -> Result<Vec<Device>, BadTable> {
     let text = plain(text)?;
     let unreadable = |error: csv::Error| format!("it can't be read as CSV: {error}");
     let mut reader =
@@ -75,7 +74,7 @@ fn read(
     let columns = columns(&headers);
     if !columns.contains_key("mac") {
         let there: Vec<&str> = headers.iter().collect();
-        return Err(format!("no column is called mac; there are: {}", there.join(", ")));
+        return Err(format!("no column is called mac; there are: {}", there.join(", ")).into());
     }
     let (mut devices, mut bad) = (BTreeMap::<String, Device>::new(), Vec::new());
     for row in reader.records() {
@@ -110,9 +109,11 @@ fn read(
     bad.truncate(NAMED_MAX);
     bad.extend((more > 0).then(|| format!("and {more} more rows")));
     match devices.len() {
-        _ if !bad.is_empty() => Err(bad.join("; ")),
-        0 => Err("it has no rows".to_owned()),
-        many if many > CHANGES_MAX => Err(format!("it has {many} rows, and {CHANGES_MAX} are taken at once")),
+        _ if !bad.is_empty() => Err(BadTable(bad)),
+        0 => Err("it has no rows".to_owned().into()),
+        many if many > CHANGES_MAX => {
+            Err(format!("it has {many} rows, and {CHANGES_MAX} are taken at once").into())
+        }
         _ => Ok(devices.into_values().collect()),
     }
 }
@@ -131,6 +132,7 @@ mod tests {
     fn list(text: &str) -> Result<Vec<Device>, String> {
         let usual = Usual { vendor: "yealink".into(), model: "t54w".into() };
         read(text.as_bytes(), &usual, &State::default(), (TenantId(1), "acme.example"))
+            .map_err(|bad| bad.to_string())
     }
 
     #[test]

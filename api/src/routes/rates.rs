@@ -69,8 +69,7 @@ pub(crate) async fn import(
         return Err(Problem::bad_parameter("since", "is over: calls were charged by another list then"));
     }
     let named: Vec<String> = map.split(',').filter(|pair| !pair.is_empty()).map(str::to_owned).collect();
-    let read = blocking(move || price_list::read(&bytes, &named, &currency)).await?;
-    let PriceList { rates, unread } = read.map_err(|why| Problem::invalid("body", why))?;
+    let PriceList { rates, unread } = blocking(move || price_list::read(&bytes, &named, &currency)).await??;
     let former = before(&api, &session.view, &deck, since).await?;
     let (rates, view) = blocking(move || {
         let rates = Rates::from_iter(rates);
@@ -120,7 +119,7 @@ fn compared(rates: &Rates, former: &Rates) -> RateImportView {
         let count = match (&change.before, &change.after) {
             (None, _) => &mut view.new,
             (_, None) => &mut view.ending,
-            (Some(before), Some(after)) if after.usual_price() > before.usual_price() => &mut view.dearer,
+            (Some(before), Some(after)) if after.is_dearer_than(before) => &mut view.dearer,
             (Some(_), Some(_)) => &mut view.cheaper,
         };
         *count += 1;

@@ -1,6 +1,9 @@
 //! The money of a tenant.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
+use tandem_state::config::{Forward, VOICEMAIL};
 use tandem_state::{Caller, LedgerEntry, State, TenantId};
 use utoipa::ToSchema;
 
@@ -125,13 +128,22 @@ pub struct BlockView {
     /// Since when.
     #[schema(format = DateTime)]
     pub since: String,
+    /// Where it forwards calls, other than to colleagues and voicemail. A thief may have set these, and they count again when the block is
+    /// lifted.
+    #[serde(default)]
+    pub forwards: Vec<String>,
 }
 
 impl BlockView {
     /// `None`: it is not blocked.
     pub(crate) fn of(state: &State, tenant: TenantId, extension: &str, caller: &Caller) -> Option<BlockView> {
         let block = caller.blocked?;
+        let forward = state.extension(tenant, extension).and_then(|own| own.forward.as_deref());
+        let leads_away = |to: &&String| *to != VOICEMAIL && state.extension(tenant, to).is_none();
+        let away: BTreeSet<&String> =
+            forward.into_iter().flat_map(Forward::targets).filter(leads_away).collect();
+        let forwards = away.into_iter().cloned().collect();
         let (tenant, extension) = (tenant_name(state, tenant), extension.to_owned());
-        Some(BlockView { tenant, extension, why: word(block.why), since: rfc3339(block.since) })
+        Some(BlockView { tenant, extension, why: word(block.why), since: rfc3339(block.since), forwards })
     }
 }

@@ -6,7 +6,6 @@ use crate::command::{Origin, Principal};
 use crate::config::*;
 use crate::event::EventKind;
 use crate::ids::*;
-use crate::money::Money;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::records::*;
 use crate::tables::{BindingRow, State};
@@ -255,8 +254,7 @@ impl State {
         if self.usage.get(&id).is_some_and(|usage| usage.calls > 0) {
             return Err(Refusal::Busy(format!("tenant {name}")));
         }
-        if let Some(account) = self.accounts.get(&id).filter(|account| account.balance != Money(0)) {
-            let why = format!("has {} in its account: put that to zero first", account.balance);
+        if let Some(why) = self.unsettled(id) {
             return Err(invalid(format!("tenant {name}"), why));
         }
         if let Some((_, sold)) = self.sold_by(name).next() {

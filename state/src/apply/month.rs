@@ -53,6 +53,19 @@ impl State {
         (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
     }
 
+    /// Why a tenant's account can't go yet, with the tenant or alone: money or an invoice would be lost.
+    pub(crate) fn unsettled(&self, tenant: TenantId) -> Option<String> {
+        let account = self.accounts.get(&tenant)?;
+        if account.balance != Money(0) {
+            return Some(format!("has {} in its account: put that to zero first", account.balance));
+        }
+        let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
+        let is_used =
+            account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
+        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take `invoices` away";
+        (gets_invoices && (is_used || !account.closed.is_empty())).then(|| why.to_owned())
+    }
+
     /// A month is over: it waits for its invoice. The next one begins with the plans that are had, at their present prices.
     pub(super) fn close_month(&mut self, tenant: TenantId, from: ClusterTime, until: ClusterTime) {
         let had = self.accounts.get(&tenant).map(|account| account.subscriptions.clone()).unwrap_or_default();
@@ -195,6 +208,39 @@ mod tests {
         assert_eq!(written, expected.map(|(number, total)| (number.to_owned(), total.to_owned())));
         assert_eq!(state.accounts[&ACME].balance.to_string(), "87.50");
         assert_eq!(state.all_of::<Mail>(ACME).count(), 2);
+    }
+
+    fn refusal(state: &mut State, change: ConfigChange) -> Option<String> {
+        let seq = state.position + 500;
+        let outcome = run(state, propose(1, seq, configure(vec![change]))).outcomes.remove(0);
+        outcome.err().map(|refusal| refusal.to_string())
+    }
+
+    #[test]
+    fn a_plan_keeps_the_currency_of_its_tenants() {
+        let mut state = state();
+        let in_yen = |name: &str| {
+            ConfigChange::put("", Plan { name: name.into(), currency: "JPY".into(), ..Plan::default() })
+        };
+        assert!(refusal(&mut state, in_yen("basic")).unwrap().contains("tenant acme, who pays by it"));
+        assert_eq!(refusal(&mut state, in_yen("fax")), None, "nobody has it");
+    }
+
+    #[test]
+    fn neither_a_tenant_nor_its_account_goes_before_its_money_and_its_last_invoice() {
+        let mut state = state();
+        let without = crate::config::Tenant { account: None, ..state.tenant(ACME).unwrap().clone() };
+        let goes = [ConfigChange::tenant(without), ConfigChange::remove::<crate::config::Tenant>("", "acme")];
+        for (balance, told) in [(1, "put that to zero first"), (0, "on no invoice yet")] {
+            state.accounts.get_mut(&ACME).unwrap().balance = Money(balance);
+            for change in goes.clone() {
+                assert!(refusal(&mut state, change).unwrap().contains(told), "{told}");
+            }
+        }
+        with_plans(&mut state, 1_000, &[]);
+        open(&mut state, 1_000 + 10 * DAY, 1_000 + 20 * DAY);
+        run(&mut state, invoice(900, 1_000 + 10 * DAY, 0));
+        assert_eq!(state.unsettled(ACME), None);
     }
 
     #[test]

@@ -38,6 +38,11 @@ pub struct Forward {
 pub const VOICEMAIL: &str = "voicemail";
 
 impl Forward {
+    /// All places to which it sends calls.
+    pub fn targets(&self) -> impl Iterator<Item = &String> {
+        [&self.always, &self.busy, &self.no_answer, &self.unreachable].into_iter().filter(|to| !to.is_empty())
+    }
+
     /// Whether all calls ring at the extension, and nowhere else.
     pub fn is_none(&self) -> bool {
         [&self.always, &self.busy, &self.no_answer, &self.unreachable].into_iter().all(String::is_empty)

@@ -5,11 +5,13 @@ use tandem_callflow::Step;
 use tandem_record::Record;
 use utoipa::ToSchema;
 
-use super::rate_deck::check_currency;
-use super::{Resource, Unfit, check_name};
+use super::rate_deck::{check_currency, check_currency_of_payers};
+use super::{Kind, Reference, Resource, Unfit, check_name};
 use crate::bounds::{PLANS_MAX, shown};
+use crate::ids::TenantId;
 use crate::money::Money;
 use crate::number_class::NumberClass;
+use crate::tables::State;
 
 /// A monthly price, and the free minutes that come with it.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -32,7 +34,7 @@ pub struct Plan {
     #[n(5)]
     pub free_classes: Vec<NumberClass>,
     /// Kinds of callflow steps that come with it, such as `voicemail`. What stands in any plan can be used only by tenants who have one
-    /// with it.
+    /// with it: in callflows, and by codes, forwards and numbers that lead to such a step.
     #[n(6)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub features: Vec<String>,
@@ -84,5 +86,10 @@ impl Resource for Plan {
             }
             None => Ok(()),
         }
+    }
+
+    fn goes_with(&self, state: &State, _: TenantId) -> Result<(), Unfit> {
+        let own = Reference { kind: Kind::Plan, key: self.name.clone() };
+        check_currency_of_payers(state, &own, &self.currency)
     }
 }

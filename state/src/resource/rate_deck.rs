@@ -192,15 +192,7 @@ impl Resource for RateDeck {
                 return Err(Unfit::new("markup", "is on a deck in another currency"));
             }
         }
-        let tenants = users().filter(|by| by.kind == Kind::Tenant);
-        let mut users = tenants.filter_map(|by| state.tenant_by_name(&by.key));
-        match users.find(|(_, tenant)| tenant.currency != self.currency) {
-            Some((_, tenant)) => {
-                let why = format!("is another than that of tenant {}, who pays by it", tenant.name);
-                Err(Unfit::new("currency", why))
-            }
-            None => Ok(()),
-        }
+        check_currency_of_payers(state, &own, &self.currency)
     }
 
     fn refers_to(&self) -> Vec<Reference> {
@@ -231,6 +223,19 @@ pub(super) fn check_currency(currency: &str) -> Result<(), Unfit> {
         return Ok(());
     }
     Err(Unfit::new("currency", "is no ISO 4217 code, such as GBP"))
+}
+
+/// A rate deck or a plan has the currency of all tenants who pay by it.
+pub(super) fn check_currency_of_payers(state: &State, of: &Reference, currency: &str) -> Result<(), Unfit> {
+    let tenants = state.referring_to(TenantId::PROVIDER, of).filter(|by| by.kind == Kind::Tenant);
+    let mut payers = tenants.filter_map(|by| state.tenant_by_name(&by.key));
+    match payers.find(|(_, tenant)| tenant.currency != currency) {
+        Some((_, tenant)) => Err(Unfit::new(
+            "currency",
+            format!("is another than that of tenant {}, who pays by it", tenant.name),
+        )),
+        None => Ok(()),
+    }
 }
 
 #[cfg(test)]

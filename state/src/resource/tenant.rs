@@ -182,6 +182,11 @@ impl Resource for Tenant {
             let why = format!("can't be changed: the account has entries in {}", former.currency);
             return Err(Unfit::new("currency", why));
         }
+        let former = state.tenant_by_name(&self.name);
+        let loses_account = former.filter(|(_, former)| former.account.is_some() && self.account.is_none());
+        if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled(id)) {
+            return Err(Unfit::new("account", format!("can't be taken away: the tenant {why}")));
+        }
         let unfit = |why: &str| Err(Unfit::new("reseller", why));
         match state.tenant_by_name(&self.reseller).map(|(_, seller)| seller) {
             _ if self.reseller.is_empty() => Ok(()),

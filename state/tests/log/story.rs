@@ -270,7 +270,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     };
     let pays = Tenant { account: Some(Box::new(terms)), limits: Limits::default(), ..tenant("acme") };
     let deck = RateDeck { name: "retail".into(), currency: pays.currency.clone(), ..RateDeck::default() };
-    let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(pays)];
+    let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(pays.clone())];
     let enter = |kind, amount| Command::Enter {
         tenant: TenantId(1),
         entry: NewEntry { kind, amount: Money(amount), cdr: String::new(), reason: "transfer 4711".into() },
@@ -364,7 +364,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     };
     let terms =
         RecordingTerms { at_once: Some(10), minutes_monthly: Some(1_000), ..RecordingTerms::default() };
-    let records = Tenant { recording: Some(terms), ..tenant("acme") };
+    let records = Tenant { recording: Some(terms), ..pays };
     let records = vec![ConfigChange::tenant(records), ConfigChange::put("acme", recording)];
     let recording = Command::Configure { changes: records };
     let legs = vec![leg(71, 704), leg(72, 704)];

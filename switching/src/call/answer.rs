@@ -38,7 +38,7 @@ impl Call {
         let description = super::wire::description(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = description;
         leg.ack_due = Some(leg.first_cseq());
-        if leg.is_answered_in_clear() {
+        if leg.is_answered_in_clear() || leg.is_answered_with_foreign_codec() {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         match leg.asked {

@@ -13,6 +13,8 @@ use crate::routing::Target;
 
 /// So long before its end the next stretch is asked for.
 const LEAD_MS: u64 = 10_000;
+/// Where there was no money then, it is asked for once more: other calls may have given some back.
+const LAST_LEAD_MS: u64 = 2_000;
 
 /// What a call owes, and until when it is paid.
 #[derive(Debug, Clone, Default)]
@@ -35,7 +37,19 @@ struct Paid {
     until_ms: u64,
     /// So many seconds more are asked for next; none where there is no money.
     stretch_s: u32,
+    /// So long before `until_ms`.
+    lead_ms: u64,
     is_asked: bool,
+}
+
+impl Paid {
+    /// The stretch was refused: half of it is asked for, and after the least one all of it once more, at the last moment.
+    fn ask_for_less(&mut self) {
+        self.stretch_s /= 2;
+        if self.stretch_s == 0 && self.lead_ms == LEAD_MS {
+            (self.stretch_s, self.lead_ms) = (STRETCH_S, LAST_LEAD_MS);
+        }
+    }
 }
 
 impl Call {
@@ -191,13 +205,13 @@ impl Call {
         let ends = self.paying().map(|(_, answer, charge)| answer.plus_ms(u64::from(charge.paid_s) * 1_000));
         let Some(end) = ends.min() else { return self.credit.paid = None };
         let until_ms = now.steady_ms.saturating_add(end.since_ms(now.cluster));
-        let fresh = Paid { until_ms, stretch_s: STRETCH_S, is_asked: false };
+        let fresh = Paid { until_ms, stretch_s: STRETCH_S, lead_ms: LEAD_MS, is_asked: false };
         self.credit.paid.get_or_insert(fresh).until_ms = until_ms;
     }
 
     pub(super) fn credit_at(&self) -> Option<u64> {
-        let Paid { until_ms, stretch_s, is_asked } = self.credit.paid?;
-        let lead_ms = if is_asked || stretch_s == 0 { 0 } else { LEAD_MS };
+        let Paid { until_ms, stretch_s, lead_ms, is_asked } = self.credit.paid?;
+        let lead_ms = if is_asked || stretch_s == 0 { 0 } else { lead_ms };
         Some(until_ms.saturating_sub(lead_ms))
     }
 
@@ -225,6 +239,7 @@ impl Call {
         paid.is_asked = false;
         match outcome {
             Some(Ok(_)) => {
+                paid.lead_ms = LEAD_MS;
                 let open =
                     self.attempts_mut().filter(|attempt| attempt.end.is_none() && attempt.answer.is_some());
                 for charge in open.filter_map(|attempt| attempt.charge.as_mut()) {
@@ -233,7 +248,7 @@ impl Call {
             }
             Some(Err(Refusal::SpendLimit(_))) => {
                 self.credit.used_up = Some(Cause::SpendLimit);
-                paid.stretch_s /= 2;
+                paid.ask_for_less();
             }
             Some(Err(Refusal::ExtensionBlocked(_))) => {
                 self.credit.used_up = Some(Cause::ExtensionBlocked);
@@ -241,7 +256,7 @@ impl Call {
             }
             Some(Err(_)) => {
                 self.credit.used_up = Some(Cause::NoCredit);
-                paid.stretch_s /= 2;
+                paid.ask_for_less();
             }
             None => {}
         }

@@ -387,7 +387,7 @@ impl Call {
     pub(super) fn keeps_what_was_told(&mut self, id: LegId) -> bool {
         let told = self.caller.media.local.as_ref().and_then(|_| self.caller.agreed_codec());
         let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return false };
-        let both = told.zip(leg.agreed_codec());
+        let both = told.and_then(|told| Some((told, leg.agreed_codec()?)));
         let both = both.filter(|(told, new)| told != new && own::speaks(told) && own::speaks(new));
         let keeps = both.is_some();
         (self.caller.media.codec, leg.media.codec) = both.unwrap_or_default();

@@ -138,6 +138,20 @@ impl Leg {
         }
     }
 
+    /// A carrier has answered with none of the codecs that it was offered (RFC 3264 section 6.1). Nobody would hear anything, and the
+    /// caller would pay for that.
+    pub(super) fn is_answered_with_foreign_codec(&self) -> bool {
+        let sounds = |said: &Option<Arc<str>>| {
+            let codecs = Sdp::parse(said.as_deref()?).ok()?.audio()?.codecs();
+            let sounds = codecs.into_iter().filter(|codec| !codec.is_side_stream());
+            Some(sounds.map(|codec| codec.name.to_ascii_uppercase()).collect::<Vec<_>>())
+        };
+        let both = self.line.as_ref().and_then(|_| sounds(&self.media.local).zip(sounds(&self.media.remote)));
+        both.is_some_and(|(offered, answered)| {
+            !answered.is_empty() && !answered.iter().any(|codec| offered.contains(codec))
+        })
+    }
+
     /// The key of a former owner goes on: some phones take no other in the middle of a call. Our stream is another one, so that nothing is
     /// encrypted twice alike.
     pub(super) fn encrypt_as_before(&mut self) {

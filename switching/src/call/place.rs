@@ -211,6 +211,11 @@ impl Place {
         Place { progress: step.unwrap_or(self.progress), recorded: program.recorded, ..self }
     }
 
+    /// The same start, without the steps that the tenant's plans don't come with. `None`: the first step is one of these.
+    pub(crate) fn within_plans(self, state: &State, tenant: TenantId) -> Option<Place> {
+        Place::first(state.within_plans(tenant, self.flow), &self.zone)
+    }
+
     /// The same place, on this bill.
     pub(crate) fn paid_by(self, payer: Option<&Party>) -> Place {
         Place { payer: payer.map(state::bounds::cut_party), ..self }
@@ -222,7 +227,10 @@ impl Place {
         match self.flow.start.split_once('/')?.0 {
             "always" => Some(&forward.always),
             "busy" => Some(&forward.busy),
-            _ => (!is_reached).then_some(&forward.unreachable),
+            _ => {
+                let has_step = self.flow.steps.keys().any(|step| step.starts_with("unreachable/"));
+                (has_step && !is_reached).then_some(&forward.unreachable)
+            }
         }
     }
 

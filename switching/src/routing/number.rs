@@ -1,7 +1,7 @@
 //! What a dialled number is: one of the tenant's own, or whose of outside.
 
 use tandem_state::config::{DialRules, Number};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, without_national_prefix};
 
 /// Whether a request URI's host is this tenant's: its domain, or a bare address or name of the switch, as phones write
 /// that know no domain. Another domain, another tenant's too, is a call to outside.
@@ -25,12 +25,14 @@ pub(crate) fn without_hash(dialled: &str) -> &str {
     if is_number { number } else { dialled }
 }
 
-/// The E.164 form of what was dialled, `None` for an extension or feature code.
+/// The E.164 form of what was dialled, `None` for an extension or feature code, and for what is no number at all.
 pub(crate) fn e164(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
+    without_national_prefix(&with_calling_code(rules, dialled)?)
+}
+
+fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
     if dialled.starts_with('+') {
-        return Some(
-            rules.map_or_else(|| dialled.to_owned(), |rules| without_national(rules, dialled.to_owned())),
-        );
+        return Some(dialled.to_owned());
     }
     let rules = rules?;
     let prefixed = |prefix: &str| {
@@ -38,7 +40,7 @@ pub(crate) fn e164(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
         (!prefix.is_empty() && rest.len() >= 5).then_some(rest)
     };
     if let Some(rest) = prefixed(&rules.international) {
-        return Some(without_national(rules, format!("+{rest}")));
+        return Some(format!("+{rest}"));
     }
     // Where a country has no such prefix (Denmark, ten digits in America), what is longer than an extension is a number.
     let bare = || {
@@ -46,16 +48,6 @@ pub(crate) fn e164(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
         (rules.national.is_empty() && !rules.country.is_empty() && is_long).then_some(dialled)
     };
     prefixed(&rules.national).or_else(bare).map(|rest| format!("+{}{rest}", rules.country))
-}
-
-/// `+44 (0)20 …` is written on many cards: the zero is for those who call inside the country.
-fn without_national(rules: &DialRules, number: String) -> String {
-    let own = format!("+{}", rules.country);
-    let rest = number.strip_prefix(&own).filter(|_| !rules.national.is_empty() && rules.country != "39");
-    match rest.and_then(|rest| rest.strip_prefix(&rules.national)) {
-        Some(rest) => format!("{own}{rest}"),
-        None => number,
-    }
 }
 
 /// What was dialled, in E.164 form, if it is a number of somebody else's; an emergency number as it is.
@@ -92,8 +84,12 @@ mod tests {
         assert_eq!(e164(rules, "02075866660").as_deref(), Some("+442075866660"));
         assert_eq!(e164(rules, "0049301234567").as_deref(), Some("+49301234567"));
         assert_eq!(e164(rules, "+33123456789").as_deref(), Some("+33123456789"));
+        assert_eq!(e164(rules, "0049015112345678").as_deref(), Some("+4915112345678"));
+        assert_eq!(e164(rules, "+44007400123456"), None);
         assert_eq!(e164(rules, "101"), None);
         assert_eq!(e164(None, "02075866660"), None);
+        let russian = DialRules { country: "7".into(), national: "8".into(), ..british() };
+        assert_eq!(e164(Some(&russian), "+78121234567").as_deref(), Some("+78121234567"));
         let danish = DialRules { country: "45".into(), national: String::new(), ..british() };
         assert_eq!(e164(Some(&danish), "33123456").as_deref(), Some("+4533123456"));
         assert_eq!(e164(Some(&danish), "1001"), None);

@@ -122,6 +122,17 @@ fn created(bench: &mut Bench, call: &crate::reception::NewCall) -> Fate {
     }
 }
 
+#[test]
+fn a_node_without_a_lease_says_that_it_takes_no_call() {
+    let mut bench = Bench::with_a_carrier();
+    bench.node.lease.holds = false;
+    let said = |dialled| {
+        explain::explain(&bench.node.known(&bench.state, 2_000), TenantId(1), "101", dialled).outcome
+    };
+    assert_eq!(said("+4930123456"), Fate::Refused(Cause::NodeLost, 503));
+    assert!(matches!(said("999"), Fate::Trunk(_)));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 

@@ -1,0 +1,33 @@
+//! What all tables have in common that come as CSV files.
+
+/// Why a table is not taken: one reason for all of it, or one for each bad row.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct BadTable(pub(crate) Vec<String>);
+
+impl From<String> for BadTable {
+    fn from(why: String) -> BadTable {
+        BadTable(vec![why])
+    }
+}
+
+impl std::fmt::Display for BadTable {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str(&self.0.join("; "))
+    }
+}
+
+/// A table without the mark that some programs put before it.
+pub(crate) fn plain(text: &[u8]) -> Result<&[u8], String> {
+    match text {
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err("it is UTF-16: save it as CSV in UTF-8".to_owned()),
+        _ => Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)),
+    }
+}
+
+/// What stands most often in the first line between its words.
+pub(crate) fn delimiter(text: &[u8]) -> u8 {
+    let first =
+        text.split(|byte| *byte == b'\n').find(|line| !line.trim_ascii().is_empty()).unwrap_or_default();
+    let count = |delimiter: &u8| first.iter().filter(|byte| *byte == delimiter).count();
+    b"|\t;,".iter().copied().max_by_key(count).unwrap_or(b',')
+}

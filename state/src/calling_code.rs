@@ -1,0 +1,82 @@
+//! Country calling codes (ITU-T E.164), and the one spelling that a number has behind its code.
+
+/// Codes of one and two digits; all others have three.
+const SHORT: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
+    +57 +58 +60 +61 +62 +63 +64 +65 +66 +81 +82 +84 +86 +90 +91 +92 +93 +94 +95 +98";
+
+/// Codes without a national prefix, behind which numbers may begin with a zero.
+const KEEP_ZERO: &str = "+39 +47 +225 +226 +227 +229 +241 +242 +247 +267 +268 +378 +501 +507 +676 +679 +687 +800 +853 +881 +888 +974 +992";
+
+/// National prefixes other than `0`: the code, the prefix, and the least digits behind it. Shorter numbers begin so by themselves, as
+/// +7 812 does.
+const OTHER_PREFIXES: [(&str, &str, usize); 7] = [
+    ("+1", "1", 10),
+    ("+7", "8", 10),
+    ("+36", "06", 8),
+    ("+370", "8", 8),
+    ("+375", "80", 9),
+    ("+692", "1", 7),
+    ("+993", "8", 8),
+];
+
+fn is_among(codes: &str, code: &str) -> bool {
+    codes.split(' ').any(|known| known == code)
+}
+
+/// `+44` of `+442079460123`.
+pub(crate) fn calling_code(number: &str) -> &str {
+    let short =
+        [2, 3].into_iter().filter_map(|length| number.get(..length)).find(|code| is_among(SHORT, code));
+    short.or_else(|| number.get(..4)).unwrap_or(number)
+}
+
+/// A number with `+`, without the national prefix that people write behind the code: `+44 (0)20 …`. Carriers leave that out too, so class
+/// and price must not see it. `None`: it has two such prefixes, and nobody can tell which number is meant.
+pub fn without_national_prefix(number: &str) -> Option<String> {
+    let code = calling_code(number);
+    let national = number.strip_prefix(code)?;
+    let Some(rest) = behind_prefix(code, national) else { return Some(number.to_owned()) };
+    behind_prefix(code, rest).is_none().then(|| format!("{code}{rest}"))
+}
+
+fn behind_prefix<'a>(code: &str, national: &'a str) -> Option<&'a str> {
+    let other = OTHER_PREFIXES.iter().find(|(of, ..)| *of == code);
+    let other = other
+        .and_then(|(_, prefix, least)| national.strip_prefix(prefix).filter(|rest| rest.len() >= *least));
+    other.or_else(|| national.strip_prefix('0').filter(|_| !is_among(KEEP_ZERO, code)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_national_prefix_behind_the_code_is_left_out() {
+        for (written, number) in [
+            ("+4402079460123", "+442079460123"),
+            ("+49015112345678", "+4915112345678"),
+            ("+119005550123", "+19005550123"),
+            ("+788091234567", "+78091234567"),
+            ("+360690123456", "+3690123456"),
+            ("+370890012345", "+37090012345"),
+        ] {
+            assert_eq!(without_national_prefix(written).as_deref(), Some(number));
+        }
+    }
+
+    #[test]
+    fn a_number_that_begins_so_by_itself_stays() {
+        for number in
+            ["+390612345678", "+2250701234567", "+78121234567", "+37080012345", "+442079460123", "+4"]
+        {
+            assert_eq!(without_national_prefix(number).as_deref(), Some(number));
+        }
+    }
+
+    #[test]
+    fn two_prefixes_make_no_number() {
+        for written in ["+44007400123456", "+4400881612345", "+7888091234567", "+1119005550123"] {
+            assert_eq!(without_national_prefix(written), None, "{written}");
+        }
+    }
+}
