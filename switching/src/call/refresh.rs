@@ -132,6 +132,10 @@ impl Call {
             }
             // It has hung up when nobody heard it.
             481 => {
+                if tries > 0 && self.leg(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
+                    // Nobody pays for the time in which we waited, and doubted its first word.
+                    self.outage_ms += ANSWERED_MS + AGAIN_MS;
+                }
                 self.leg_over(id);
                 self.finish(now, Cause::NormalClearing);
             }
