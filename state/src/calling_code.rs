@@ -4,13 +4,12 @@
 const SHORT: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
     +57 +58 +60 +61 +62 +63 +64 +65 +66 +81 +82 +84 +86 +90 +91 +92 +93 +94 +95 +98";
 
-/// Codes without a national prefix, behind which numbers may begin with a zero.
-const KEEP_ZERO: &str = "+39 +47 +225 +226 +227 +229 +241 +242 +247 +267 +268 +378 +501 +507 +676 +679 +687 +800 +853 +881 +888 +974 +992";
+/// Codes without a national prefix, behind which numbers may begin with a zero; and +1, behind which routing refuses any prefix.
+const KEEP_ZERO: &str = "+1 +39 +47 +225 +226 +227 +229 +241 +242 +247 +267 +268 +378 +501 +507 +676 +679 +687 +800 +853 +881 +888 +974 +992";
 
 /// National prefixes other than `0`: the code, the prefix, and the least digits behind it. Shorter numbers begin so by themselves, as
 /// +7 812 does.
-const OTHER_PREFIXES: [(&str, &str, usize); 7] = [
-    ("+1", "1", 10),
+const OTHER_PREFIXES: [(&str, &str, usize); 6] = [
     ("+7", "8", 10),
     ("+36", "06", 8),
     ("+370", "8", 8),
@@ -55,7 +54,6 @@ mod tests {
         for (written, number) in [
             ("+4402079460123", "+442079460123"),
             ("+49015112345678", "+4915112345678"),
-            ("+119005550123", "+19005550123"),
             ("+788091234567", "+78091234567"),
             ("+360690123456", "+3690123456"),
             ("+370890012345", "+37090012345"),
@@ -75,7 +73,7 @@ mod tests {
 
     #[test]
     fn two_prefixes_make_no_number() {
-        for written in ["+44007400123456", "+4400881612345", "+7888091234567", "+1119005550123"] {
+        for written in ["+44007400123456", "+4400881612345", "+7888091234567"] {
             assert_eq!(without_national_prefix(written), None, "{written}");
         }
     }

@@ -45,7 +45,7 @@ impl Forward {
 
     /// Whether all calls ring at the extension, and nowhere else.
     pub fn is_none(&self) -> bool {
-        [&self.always, &self.busy, &self.no_answer, &self.unreachable].into_iter().all(String::is_empty)
+        self.targets().next().is_none()
     }
 
     pub(super) fn check(&self, own: &str) -> Result<(), Unfit> {

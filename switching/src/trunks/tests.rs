@@ -283,7 +283,7 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
 
 #[test]
 fn an_american_prefix_behind_the_country_code_hides_no_dear_number() {
-    let called = |number| placed(&state(), number).map(|route| route.to.number);
-    assert_eq!(called("+119005550000").as_deref(), Ok("+19005550000"));
-    assert_eq!(called("+101188163100000"), Err(Cause::UnknownNumber));
+    for number in ["+119005550000", "+101188163100000"] {
+        assert_eq!(placed(&state(), number), Err(Cause::UnknownNumber), "{number}");
+    }
 }
