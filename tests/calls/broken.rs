@@ -2,6 +2,7 @@
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
+use crate::support::carrier::deck;
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::sipp::{Scenario, Sipp};
@@ -85,7 +86,9 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
         cases.iter().zip(1..).map(|((name, ..), nth)| trunk(name, place(nth), &format!("+493{nth:02}")));
     let config = json!({
         "trunks": trunks.chain([trunk("good", good, "+")]).collect::<Vec<Value>>(),
-        "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"}}],
+        "rate_decks": [deck("retail", "+49", "0.10", "60/60")],
+        "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
+                     "account": {"balance": "50.00", "rate_deck": "retail"}}],
     });
     let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
@@ -117,16 +120,15 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
         });
     });
     let cdrs = demo.items(1, "/v1/tenants/acme/cdrs");
-    let trunk = |nth: usize| {
-        let number = format!("+493{nth:02}1234567");
-        cdrs.iter()
-            .find(|cdr| cdr["to"] == number.as_str())
-            .map_or("no CDR", |cdr| cdr["trunk"].as_str().expect("a name"))
-    };
+    let cdr = |nth: usize| cdrs.iter().find(|cdr| cdr["to"] == format!("+493{nth:02}1234567").as_str());
+    let trunk = |nth: usize| cdr(nth).map_or("no CDR", |cdr| cdr["trunk"].as_str().expect("a name"));
     let found = heard.iter().zip(1..).map(|(status, nth)| format!("{status} {}", trunk(nth)));
     let found: Vec<_> = cases.iter().zip(found).map(|((name, ..), found)| (*name, found)).collect();
     let expected: Vec<_> = cases.iter().map(|(name, _, expected)| (*name, (*expected).to_owned())).collect();
     assert_eq!(found, expected);
+    for cdr in heard.iter().zip(1..).filter(|(status, _)| **status != 200).filter_map(|(_, nth)| cdr(nth)) {
+        assert!(cdr["cost"].is_null() || cdr["cost"] == "0.00", "who is refused pays nothing: {cdr}");
+    }
 }
 
 /// The first carrier plays something, and fails; the second one answers with another codec. Many phones listen to the first answer alone.

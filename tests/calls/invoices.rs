@@ -1,4 +1,5 @@
 //! The month ends: its invoice is written once, though the node dies that would write it, and is sent by e-mail.
+#![cfg(feature = "faults")]
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{self, Demo};
@@ -11,8 +12,8 @@ use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant};
 
-/// Until the month ends: a cluster starts in it, and somebody calls.
-const LEFT: Duration = Duration::from_secs(30);
+/// Until the month ends: a cluster starts in it, and somebody calls. What is left then is skipped.
+const LEFT: Duration = Duration::from_secs(600);
 
 /// How far a clock has to be set off for that, where the tenants are.
 fn until_the_month_ends() -> SignedDuration {
@@ -54,11 +55,10 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     outside.ended(&inc);
     demo.await_no_calls(&account);
     demo.json(1, &["account", "refund", "acme", "0.06", "--reason", "a bad line"]);
-    assert!(begun.elapsed() < LEFT - Duration::from_secs(5), "the machine is too slow for this test");
     assert!(demo.items(2, "/v1/invoices").is_empty());
 
-    std::thread::sleep((LEFT - Duration::from_secs(1)).saturating_sub(begun.elapsed()));
     let leader = demo.leader(1).expect("a leader");
+    demo.set_clocks_ahead(&[1, 2, 3], LEFT - Duration::from_secs(2) - begun.elapsed());
     demo.kill(leader);
     let asked = if leader == 1 { 2 } else { 1 };
     let invoices = eventually(3 * SOON, "an invoice", || {

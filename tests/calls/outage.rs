@@ -48,6 +48,24 @@ fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
     );
 }
 
+#[test]
+fn a_call_that_goes_on_over_a_short_stop_of_all_nodes_is_billed_for_its_whole_length() {
+    let demo = Demo::start(168);
+    let (mut talk, began) = (paid_call(&demo, 1, "9.00"), Instant::now());
+    demo.kill_guards(&[1, 2, 3]);
+    sleep(Duration::from_secs(3));
+    (1..=3).for_each(|node| demo.restart(node));
+    for (phone, call) in [(&mut talk.caller, &mut talk.out), (&mut talk.callee, &mut talk.inc)] {
+        let told = phone.is_told(call);
+        call.leg.refresh(&told);
+    }
+    sleep(Duration::from_secs(2));
+    talk.end();
+    let talked_s = began.elapsed().as_secs();
+    let cdr = eventually(SOON, "its CDR", || demo.items(1, "/v1/cdrs").pop());
+    assert!(cdr["billed_s"].as_u64().expect("seconds").abs_diff(talked_s) <= 1, "{talked_s} s: {cdr}");
+}
+
 /// The first of these nodes has the call. All of them are dead for longer than its money lasts.
 fn dies_with(demo: &Demo, nodes: &[u8], kill: impl FnOnce(), outage_s: u64) {
     let (mut talk, began) = (paid_call(demo, nodes[0], "0.20"), Instant::now());

@@ -1,4 +1,5 @@
 //! Price lists of carriers and of the provider: what is imported counts at all nodes, and the cheapest carrier gets the call.
+#![cfg(feature = "faults")]
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -6,6 +7,7 @@ use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::time::Duration;
 
 /// Imports a price list with these rows, of a file like those that carriers send.
 fn import(demo: &Demo, deck: &str, rows: &str, more: &[&str]) -> (i32, String, String) {
@@ -97,12 +99,13 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     assert_eq!(states, ["in_force", "over"]);
 
     // It comes into force by itself, and outlives the node that took it.
-    let soon = jiff::Timestamp::now() + jiff::SignedDuration::from_secs(6);
+    let until_then = Duration::from_secs(600);
+    let soon = jiff::Timestamp::now() + until_then;
     imported(&demo, "first", "Germany;49;0.001\n", &["--since", &soon.to_string()]);
     demo.kill(2);
-    assert!(jiff::Timestamp::now() < soon, "the machine is too slow for this test");
     let asked = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
     assert_eq!(demo.json(1, &asked)["decision"]["target"], "second");
+    demo.set_clocks_ahead(&[1, 3], until_then);
     eventually(3 * SOON, "the list to come into force", || {
         [1, 3].iter().all(|node| demo.json(*node, &asked)["decision"]["target"] == "first").then_some(())
     });

@@ -478,6 +478,15 @@ impl Demo {
         answer.trim().to_owned()
     }
 
+    /// Sets the wall clocks of these nodes' test builds ahead of what they were started with; cluster time follows a quorum's. So a test
+    /// decides when an hour has come, however slow the machine is.
+    #[cfg(feature = "faults")]
+    pub fn set_clocks_ahead(&self, nodes: &[u8], by: Duration) {
+        for node in nodes {
+            assert_eq!(self.fault(*node, &format!("clock {}", by.as_millis())), "done");
+        }
+    }
+
     /// Cuts the power of a node's test build: its process ends, and what was never synced is gone.
     #[cfg(feature = "faults")]
     pub fn power_cut(&self, node: u8) {
