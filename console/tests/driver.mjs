@@ -74,6 +74,8 @@ async function faults() {
 
 /** Visits all pages; gives their titles, and what is wrong there. */
 async function walk({ shots }) {
+  // The lists join the menu all at once, when the description of the API has come.
+  await page.locator('nav a[href*="/tenant/"]').first().waitFor();
   const links = await page.locator("nav a").evaluateAll((all) => all.map((one) => one.getAttribute("href")));
   const found = { titles: [], faults: [] };
   for (const link of links) {
