@@ -126,6 +126,7 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
     let found: Vec<_> = cases.iter().zip(found).map(|((name, ..), found)| (*name, found)).collect();
     let expected: Vec<_> = cases.iter().map(|(name, _, expected)| (*name, (*expected).to_owned())).collect();
     assert_eq!(found, expected);
+    assert!(cdrs.iter().any(|cdr| cdr["cost"] == "0.10"), "who is answered pays: {cdrs:?}");
     for cdr in heard.iter().zip(1..).filter(|(status, _)| **status != 200).filter_map(|(_, nth)| cdr(nth)) {
         assert!(cdr["cost"].is_null() || cdr["cost"] == "0.00", "who is refused pays nothing: {cdr}");
     }
