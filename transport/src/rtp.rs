@@ -162,7 +162,10 @@ type Sessions = Arc<Mutex<HashMap<SessionId, Arc<SessionShared>>>>;
 impl Engine {
     /// Starts the workers.
     pub fn start(config: RtpConfig) -> Result<(Self, EventReceiver), StartError> {
-        let clock: Arc<dyn Clock> = Arc::new(SystemClock);
+        Self::start_with(config, Arc::new(SystemClock))
+    }
+
+    fn start_with(config: RtpConfig, clock: Arc<dyn Clock>) -> Result<(Self, EventReceiver), StartError> {
         let pool = PortPool::new(config.listen, config.ports.clone(), COOL_DOWN, random());
         if pool.is_empty() {
             return Err(StartError::NoPorts(config.ports));

@@ -15,7 +15,7 @@ pub struct RtpCounters {
     pub sent_octets: u64,
     /// Datagrams received and not passed on: strays, doubles, held, unknown.
     pub dropped: u64,
-    /// Datagrams that the kernel did not take.
+    /// Datagrams that the kernel did not take, or that were in hand when the process stood still.
     pub send_failed: u64,
     /// Events lost because their consumer was behind.
     pub events_dropped: u64,

@@ -7,6 +7,9 @@
 mod live;
 mod orders;
 mod rooms;
+mod stall;
+#[cfg(test)]
+mod tests;
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -29,6 +32,7 @@ use super::{Event, Sessions};
 use crate::clock::Clock;
 use live::{Live, Socket};
 use rooms::Mixing;
+use stall::Watched;
 
 pub(super) use orders::{Control, WorkerHandle};
 
@@ -39,8 +43,8 @@ const READY_MAX: usize = 256;
 const READS: usize = 1;
 /// Time between two rounds of housekeeping.
 const ROUND_US: u64 = 20_000;
-/// A round that is so late is no matter of a busy machine.
-const STALL_US: u64 = 500_000;
+/// The worker has not meant to sleep since it last looked at the clock.
+const NO_SLEEP: u64 = 0;
 /// Datagrams that are dropped after a standstill at most: more than the kernel keeps for all sockets of a worker.
 const STALE_MAX: u64 = 1_000_000;
 /// Rounds until every session was looked after once.
@@ -77,14 +81,10 @@ struct Worker {
     mixing: Mixing,
     /// The slot that is being worked on, in case it panics.
     current: Option<usize>,
-    hands: live::Hands<OneByOne>,
+    hands: live::Hands<Watched<OneByOne>>,
     buffer: Vec<u8>,
     round: usize,
     next_round_us: u64,
-    /// The end of the last turn.
-    turned_us: u64,
-    /// When this thread was last known to go on.
-    awake_us: u64,
     stopped: bool,
 }
 
@@ -97,7 +97,7 @@ pub(super) fn start(number: usize, around: Surroundings) -> io::Result<WorkerHan
     let handle = WorkerHandle::new(sender, Arc::clone(&wake));
     let hands = live::Hands {
         clock: Arc::clone(&around.clock),
-        io: OneByOne,
+        io: Watched::new(OneByOne, Arc::clone(&around.clock)),
         out: vec![0; 512],
         sealed: vec![0; DATAGRAM_MAX + OVERHEAD],
         tally: Tally::default(),
@@ -119,8 +119,6 @@ pub(super) fn start(number: usize, around: Surroundings) -> io::Result<WorkerHan
         hands,
         buffer: vec![0; DATAGRAM_MAX + 1],
         round: 0,
-        turned_us: 0,
-        awake_us: 0,
         stopped: false,
     };
     std::thread::Builder::new().name(format!("rtp-{number}")).spawn(move || worker.run())?;
@@ -156,8 +154,7 @@ impl Worker {
         let timeout = self.timeout();
         // An interrupted wait is an empty one.
         let _ = epoll::wait(&self.epoll, spare_capacity(ready), timeout.as_ref());
-        let due_us = timeout.map_or(u64::MAX, |_| self.next_round_us.max(self.turned_us));
-        self.notice_stall(due_us);
+        self.notice_stall(timeout.map_or(u64::MAX, |_| self.next_round_us));
         for event in ready.drain(..) {
             match event.data.u64() {
                 WAKE => self.take_orders(),
@@ -166,9 +163,9 @@ impl Worker {
         }
         self.current = None;
         self.hands.io.flush();
+        self.notice_stall(NO_SLEEP);
         self.around.counters.add(&mut self.hands.tally);
-        let now_us = self.around.clock.monotonic_us();
-        self.turned_us = now_us;
+        let now_us = self.hands.io.awake_us();
         if now_us >= self.next_round_us {
             self.keep_house(now_us);
         }
@@ -176,12 +173,8 @@ impl Worker {
 
     /// A thread that comes to itself long after its time was stopped with its process: what waits at its sockets is old, and
     /// belongs to what others may carry by now. True if it was so.
-    fn notice_stall(&mut self, due_us: u64) -> bool {
-        self.awake_us = self.around.clock.monotonic_us();
-        let late_us = self.awake_us.saturating_sub(due_us);
-        if late_us < STALL_US {
-            return false;
-        }
+    fn notice_stall(&mut self, asleep_until_us: u64) -> bool {
+        let Some(late_us) = self.hands.io.look(asleep_until_us) else { return false };
         let mut dropped = 0;
         for socket in self.slots.iter().flatten().flat_map(Live::sockets) {
             while dropped < STALE_MAX
@@ -230,7 +223,7 @@ impl Worker {
         self.hands.tally.received += 1;
         self.hands.tally.received_octets += len as u64;
         // A process is stopped as it returns from the kernel, so the look at the clock comes after the read.
-        if self.notice_stall(self.awake_us) {
+        if self.notice_stall(NO_SLEEP) {
             self.hands.tally.dropped += 1;
             return false;
         }
@@ -239,7 +232,8 @@ impl Worker {
             self.hands.tally.dropped += 1;
             return true;
         };
-        live.relay(&mut self.hands, self.awake_us, (at, from), packet);
+        let now_us = self.hands.io.awake_us();
+        live.relay(&mut self.hands, now_us, (at, from), packet);
         if live.relay.has_events() {
             self.around.report(live);
         }
