@@ -278,6 +278,9 @@ fn rate(
     if row.len() > headers.len() {
         return Err((Column::PerMinute, "there are more fields than columns: a decimal comma?".to_owned()));
     }
+    if let Some((column, _)) = columns.iter().filter(|(_, at)| **at >= row.len()).min_by_key(|(_, at)| **at) {
+        return Err((*column, "is missing, the row ends before it: is the file cut off?".to_owned()));
+    }
     let said = text(Column::Currency)?;
     if !said.is_empty() && !said.eq_ignore_ascii_case(currency) {
         return Err((Column::Currency, format!("{said:?} is another currency than the deck's, {currency}")));
@@ -390,6 +393,7 @@ mod tests {
         assert_eq!(of(&rates[1]), pair("+49", "6/6"));
         for (text, told) in [
             ("code,rate,name\n44,1,\"UK\n447,9,mobile\n", "line 2: a quote is not closed"),
+            ("code,rate,increment,connect\n44,1,60,\n33,0.1", "line 3, column increment: is missing"),
             ("code,rate\n441-449,1\n", "is no prefix"),
             ("code,rate\n4420 4421,1\n", "may be several prefixes"),
             ("code,rate\n+447 448,1\n", "may be several prefixes"),

@@ -18,6 +18,9 @@ const OTHER_PREFIXES: [(&str, &str, usize); 6] = [
     ("+993", "8", 8),
 ];
 
+/// Codes behind which `8 10` leads abroad, and the digits of their own numbers.
+const ABROAD_BY_10: [(&str, usize); 3] = [("+7", 10), ("+375", 9), ("+993", 8)];
+
 fn is_among(codes: &str, code: &str) -> bool {
     codes.split(' ').any(|known| known == code)
 }
@@ -30,12 +33,21 @@ pub(crate) fn calling_code(number: &str) -> &str {
 }
 
 /// A number with `+`, without the national prefix that people write behind the code: `+44 (0)20 …`. Carriers leave that out too, so class
-/// and price must not see it. `None`: it has two such prefixes, and nobody can tell which number is meant.
+/// and price must not see it. `None`: it has two such prefixes, or one that leads abroad, and nobody can tell which number is meant.
 pub fn without_national_prefix(number: &str) -> Option<String> {
     let code = calling_code(number);
     let national = number.strip_prefix(code)?;
+    if leads_abroad(code, national) {
+        return None;
+    }
     let Some(rest) = behind_prefix(code, national) else { return Some(number.to_owned()) };
     behind_prefix(code, rest).is_none().then(|| format!("{code}{rest}"))
+}
+
+/// A number that is no longer than those at home may begin with `10` by itself.
+fn leads_abroad(code: &str, national: &str) -> bool {
+    let rest = national.strip_prefix('8').unwrap_or(national);
+    rest.starts_with("10") && ABROAD_BY_10.iter().any(|(of, digits)| *of == code && rest.len() > *digits)
 }
 
 fn behind_prefix<'a>(code: &str, national: &'a str) -> Option<&'a str> {
@@ -68,6 +80,13 @@ mod tests {
             ["+390612345678", "+2250701234567", "+78121234567", "+37080012345", "+442079460123", "+4"]
         {
             assert_eq!(without_national_prefix(number).as_deref(), Some(number));
+        }
+    }
+
+    #[test]
+    fn an_international_prefix_behind_the_code_makes_no_number() {
+        for written in ["+7810881612345678", "+710881612345678", "+375810881612345678", "+99381088161234"] {
+            assert_eq!(without_national_prefix(written), None, "{written}");
         }
     }
 

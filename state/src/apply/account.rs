@@ -439,6 +439,30 @@ mod tests {
     }
 
     #[test]
+    fn no_account_goes_or_changes_its_currency_while_it_pays_for_a_call() {
+        let mut state = resold("9.00");
+        let attempt = resold_attempt(&state);
+        call(&mut state, 1, attempt).unwrap();
+        // As accounts that talk on credit have it.
+        for id in [ACME, TenantId(2)] {
+            state.accounts.get_mut(&id).unwrap().balance = Money(0);
+        }
+        let alone = crate::config::Tenant { reseller: String::new(), ..state.tenant(ACME).unwrap().clone() };
+        let left = run(&mut state, propose(1, 298, configure(vec![ConfigChange::tenant(alone)])));
+        left.outcomes[0].clone().unwrap();
+        let mut changes = vec![ConfigChange::remove::<crate::config::Tenant>("", "globex")];
+        for name in ["acme", "globex"] {
+            let in_yen = crate::config::Tenant { currency: "JPY".into(), ..tenant(name) };
+            changes.extend([tenant(name), in_yen].map(ConfigChange::tenant));
+        }
+        for (change, seq) in changes.into_iter().zip(300..) {
+            let outcome = run(&mut state, propose(1, seq, configure(vec![change]))).outcomes.remove(0);
+            let told = outcome.unwrap_err().to_string();
+            assert!(told.contains("pays for calls that are up"), "{told}");
+        }
+    }
+
+    #[test]
     fn each_level_of_a_call_is_an_entry_at_its_own_price_and_each_has_to_have_the_money() {
         let mut state = resold("0.09");
         let one = resold_attempt(&state);

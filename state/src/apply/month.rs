@@ -53,11 +53,14 @@ impl State {
         (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
     }
 
-    /// Why a tenant's account can't go yet, with the tenant or alone: money or an invoice would be lost.
+    /// Why a tenant's account can't go yet, with the tenant or alone, or change its currency: money or an invoice would be lost.
     pub(crate) fn unsettled(&self, tenant: TenantId) -> Option<String> {
         let account = self.accounts.get(&tenant)?;
         if account.balance != Money(0) {
             return Some(format!("has {} in its account: put that to zero first", account.balance));
+        }
+        if self.usage.get(&tenant).is_some_and(|usage| usage.reserved != Money(0) || usage.free_s > 0) {
+            return Some("pays for calls that are up: wait until they have ended".to_owned());
         }
         let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
         let is_used =
@@ -224,6 +227,21 @@ mod tests {
         };
         assert!(refusal(&mut state, in_yen("basic")).unwrap().contains("tenant acme, who pays by it"));
         assert_eq!(refusal(&mut state, in_yen("fax")), None, "nobody has it");
+    }
+
+    #[test]
+    fn the_currency_stays_while_a_plan_waits_for_its_invoice() {
+        let mut state = state();
+        state.accounts.get_mut(&ACME).unwrap().balance = Money(0);
+        let deck =
+            crate::config::RateDeck { name: "yen".into(), currency: "JPY".into(), ..Default::default() };
+        assert_eq!(refusal(&mut state, ConfigChange::put("", deck)), None);
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.currency = "JPY".into();
+        let terms = config.account.as_mut().unwrap();
+        (terms.rate_deck, terms.plans) = ("yen".into(), Vec::new());
+        let told = refusal(&mut state, ConfigChange::tenant(config)).unwrap();
+        assert!(told.contains("currency") && told.contains("on no invoice yet"), "{told}");
     }
 
     #[test]

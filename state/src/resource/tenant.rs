@@ -172,17 +172,20 @@ impl Resource for Tenant {
 
     fn goes_with(&self, state: &State, _: crate::ids::TenantId) -> Result<(), Unfit> {
         self.account.as_deref().map_or(Ok(()), |terms| terms.goes_with(state, &self.currency))?;
-        if let Some((id, former)) =
-            state.tenant_by_name(&self.name).filter(|(_, former)| former.currency != self.currency)
-            && state
+        let former = state.tenant_by_name(&self.name);
+        if let Some((id, former)) = former.filter(|(_, former)| former.currency != self.currency) {
+            if state
                 .accounts
                 .get(&id)
                 .is_some_and(|account| account.entries > 1 || account.balance != Money(0))
-        {
-            let why = format!("can't be changed: the account has entries in {}", former.currency);
-            return Err(Unfit::new("currency", why));
+            {
+                let why = format!("can't be changed: the account has entries in {}", former.currency);
+                return Err(Unfit::new("currency", why));
+            }
+            if let Some(why) = state.unsettled(id) {
+                return Err(Unfit::new("currency", format!("can't be changed: the tenant {why}")));
+            }
         }
-        let former = state.tenant_by_name(&self.name);
         let loses_account = former.filter(|(_, former)| former.account.is_some() && self.account.is_none());
         if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled(id)) {
             return Err(Unfit::new("account", format!("can't be taken away: the tenant {why}")));
