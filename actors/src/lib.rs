@@ -45,6 +45,7 @@ mod shared;
 mod sign_ups;
 mod slot;
 mod sounds;
+mod stalls;
 mod switch;
 mod takeover;
 mod tenants;

@@ -49,6 +49,7 @@ use crate::registry::{Child, Children, Member, Registry};
 use crate::servers::Servers;
 use crate::sign_ups::SignUps;
 use crate::sounds::Sounds;
+use crate::stalls::Stalls;
 use crate::tenants::Adopt;
 use crate::trace::Trace;
 use crate::watches::Watches;
@@ -74,6 +75,7 @@ pub(crate) struct Shared {
     /// To phones, whether they are there.
     pub(crate) questions: Questions,
     started: std::time::Instant,
+    stalls: Stalls,
     fixtures: PathBuf,
     fixtures_kept: AtomicU64,
     tenants: RwLock<Option<ActorRef<Adopt>>>,
@@ -131,6 +133,7 @@ impl Shared {
             endpoints: Endpoints::new(),
             questions: Questions::default(),
             started: std::time::Instant::now(),
+            stalls: Stalls::default(),
             fixtures: parts.fixtures,
             fixtures_kept: AtomicU64::new(0),
             tenants: RwLock::default(),
@@ -159,7 +162,7 @@ impl Shared {
     /// The time on both clocks.
     pub(crate) fn now(&self) -> Now {
         let steady_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        Now { steady_ms, cluster: self.cluster.now() }
+        Now { steady_ms, cluster: self.cluster.now(), stalled_ms: self.stalls.note(steady_ms) }
     }
 
     /// A random number that nobody can guess: who can name a dialog can speak in it.

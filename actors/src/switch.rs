@@ -40,6 +40,7 @@ use crate::registry::Children;
 use crate::shared::{Parts, Shared};
 use crate::sign_ups;
 use crate::sounds;
+use crate::stalls;
 use crate::texts;
 use crate::trace::{self, Traced, Wanted};
 use crate::watches;
@@ -172,6 +173,7 @@ pub async fn start(cluster: Cluster, config: Config) -> Result<Switch, StartErro
     tokio::spawn(texts::serve(Arc::clone(&shared)));
     tokio::spawn(calendars::serve(Arc::clone(&shared)));
     tokio::spawn(pings::serve(Arc::clone(&shared)));
+    tokio::spawn(stalls::serve(Arc::clone(&shared)));
     tokio::spawn(sign_ups::serve(Arc::clone(&shared)));
     tokio::spawn(sounds::prepare(Arc::clone(&shared)));
     let to_root = root.clone();

@@ -110,7 +110,7 @@ impl Surroundings for Node {
 }
 
 pub(crate) fn now(ms: u64) -> Now {
-    Now { steady_ms: ms, cluster: ClusterTime(ms) }
+    Now { steady_ms: ms, cluster: ClusterTime(ms), stalled_ms: 0 }
 }
 
 /// Node 1; acme (1) and globex (2), each with 101 and 102, whose passwords are `pw-acme-101` and so on.

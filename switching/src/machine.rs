@@ -30,4 +30,6 @@ pub struct Now {
     pub steady_ms: u64,
     /// Cluster time: for what is recorded.
     pub cluster: tandem_state::ClusterTime,
+    /// This process stood still for so long, until a moment ago; else 0. What arrives now may have waited all that time.
+    pub stalled_ms: u64,
 }

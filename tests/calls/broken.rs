@@ -39,6 +39,7 @@ fn cases() -> Vec<(&'static str, String, &'static str)> {
     let bye = "BYE sip:x@[remote_ip] SIP/2.0\nVia: SIP/2.0/UDP [local_ip]:[local_port];branch=[branch]\nMax-Forwards: 70\n\
                From: <sip:c@[local_ip]>;tag=c[pid]\n[last_From:]\n[last_Call-ID:]\nCSeq: 1 BYE\nContent-Length: 0\n";
     let elsewhere = |of: &str, with: &str| says("404 Not Found", "", "").replace(of, with);
+    let keys_alone = DESCRIPTION.replace("AVP 0", "AVP 101\na=rtpmap:101 telephone-event/8000");
     vec![
         ("silent", r#"<pause milliseconds="9000"/>"#.into(), "486 good"),
         ("overloaded", says("100 Trying", "", "") + &over("503 Service Unavailable"), "486 good"),
@@ -63,6 +64,13 @@ fn cases() -> Vec<(&'static str, String, &'static str)> {
             answers(CONTACT, &DESCRIPTION.replace("AVP 0", "AVP 18")),
             "488 with-another-codec",
         ),
+        ("with-keys-alone", answers(CONTACT, &keys_alone), "488 with-keys-alone"),
+        (
+            "with-noise-alone",
+            answers(CONTACT, &DESCRIPTION.replace("AVP 0", "AVP 13")),
+            "488 with-noise-alone",
+        ),
+        ("without-a-port", answers(CONTACT, &DESCRIPTION.replace("20000", "0")), "488 without-a-port"),
         ("without-a-contact", answers("", DESCRIPTION), "200 without-a-contact"),
         ("hangs-up-at-once", says("200 OK", CONTACT, DESCRIPTION) + &sends(bye), "200 hangs-up-at-once"),
         ("to-another-request", elsewhere("[last_CSeq:]", "CSeq: 77 INVITE"), "486 good"),

@@ -66,6 +66,24 @@ fn a_call_that_goes_on_over_a_short_stop_of_all_nodes_is_billed_for_its_whole_le
     assert!(cdr["billed_s"].as_u64().expect("seconds").abs_diff(talked_s) <= 1, "{talked_s} s: {cdr}");
 }
 
+#[test]
+fn a_call_that_ends_while_all_nodes_are_frozen_is_billed_until_they_froze() {
+    let demo = Demo::start(169);
+    let (mut talk, began) = (paid_call(&demo, 1, "9.00"), Instant::now());
+    sleep(Duration::from_secs(3));
+    let talked_s = began.elapsed().as_secs();
+    (1..=3).for_each(|node| demo.signal(node, "-STOP"));
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            sleep(Duration::from_secs(4));
+            (1..=3).for_each(|node| demo.signal(node, "-CONT"));
+        });
+        talk.callee.hang_up(&mut talk.inc);
+    });
+    let cdr = eventually(3 * SOON, "its CDR", || demo.items(1, "/v1/cdrs").pop());
+    assert!(cdr["billed_s"].as_u64().expect("seconds").abs_diff(talked_s) <= 1, "{talked_s} s: {cdr}");
+}
+
 /// The first of these nodes has the call. All of them are dead for longer than its money lasts.
 fn dies_with(demo: &Demo, nodes: &[u8], kill: impl FnOnce(), outage_s: u64) {
     let (mut talk, began) = (paid_call(demo, nodes[0], "0.20"), Instant::now());

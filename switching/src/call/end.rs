@@ -93,7 +93,8 @@ impl Call {
         }
         let answered = self.attempt.answer.unwrap_or(self.attempt.start);
         let is_paid = self.attempts().any(|attempt| attempt.end.is_none() && attempt.charge.is_some());
-        let ago_ms = self.outage_ms.max(if is_paid { 0 } else { ago_ms });
+        // A call that ends as its node wakes had its last proof of life before the stall.
+        let ago_ms = self.outage_ms.max(now.stalled_ms).max(if is_paid { 0 } else { ago_ms });
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
         self.end_attempt(ended, cause);
         self.end_tries(now, Cause::Cancelled);

@@ -138,18 +138,23 @@ impl Leg {
         }
     }
 
-    /// A carrier has answered with none of the codecs that it was offered (RFC 3264 section 6.1). Nobody would hear anything, and the
-    /// caller would pay for that.
+    /// A carrier has answered with none of the codecs for sound that it was offered, or refused all streams (RFC 3264 section 6).
+    /// Nobody would hear anything, and the caller would pay for that.
     pub(super) fn is_answered_with_foreign_codec(&self) -> bool {
-        let sounds = |said: &Option<Arc<str>>| {
-            let codecs = Sdp::parse(said.as_deref()?).ok()?.audio()?.codecs();
-            let sounds = codecs.into_iter().filter(|codec| !codec.is_side_stream());
-            Some(sounds.map(|codec| codec.name.to_ascii_uppercase()).collect::<Vec<_>>())
+        let read =
+            |said: &Option<Arc<str>>| self.line.as_ref().and_then(|_| Sdp::parse(said.as_deref()?).ok());
+        let Some((offer, answer)) = read(&self.media.local).zip(read(&self.media.remote)) else {
+            return false;
         };
-        let both = self.line.as_ref().and_then(|_| sounds(&self.media.local).zip(sounds(&self.media.remote)));
-        both.is_some_and(|(offered, answered)| {
-            !answered.is_empty() && !answered.iter().any(|codec| offered.contains(codec))
-        })
+        let Some(offered) = offer.audio() else { return false };
+        let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };
+        // A payload type that the answer does not explain means what the offer said.
+        let types = answered.formats.iter().filter_map(|format| format.parse().ok());
+        let codecs = types.filter_map(|number| answered.codec(number).or_else(|| offered.codec(number)));
+        let ours = offered.codecs();
+        !codecs
+            .filter(|codec| !codec.is_side_stream())
+            .any(|codec| ours.iter().any(|our| our.name.eq_ignore_ascii_case(&codec.name)))
     }
 
     /// The key of a former owner goes on: some phones take no other in the middle of a call. Our stream is another one, so that nothing is

@@ -391,7 +391,7 @@ mod tests {
             ("2026-10-25T09:00:00Z", "2026-10-25T09:00:00"),
         ] {
             let ms = at.parse::<Timestamp>().unwrap().as_millisecond();
-            let now = Now { steady_ms: 0, cluster: ClusterTime(ms.try_into().unwrap()) };
+            let now = Now { steady_ms: 0, cluster: ClusterTime(ms.try_into().unwrap()), stalled_ms: 0 };
             assert_eq!(place.clock(now), shown.parse().unwrap(), "{at}");
         }
     }

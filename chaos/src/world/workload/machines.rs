@@ -101,7 +101,7 @@ impl Workload for Machines {
     }
 
     fn applied(&mut self, view: View<'_>, applied: &Applied, _random: &mut Random) -> Vec<Command> {
-        let now = Now { steady_ms: view.steady_ms, cluster: view.now };
+        let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         let process = self.nodes.entry(view.node).or_default();
         for event in &applied.events {
             process.registrations.told(view, now, &event.kind);
@@ -132,7 +132,7 @@ impl Workload for Machines {
 impl Machines {
     /// Lets everything happen that is due at this node.
     fn run(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
-        let now = Now { steady_ms: view.steady_ms, cluster: view.now };
+        let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         let process = self.nodes.entry(view.node).or_default();
         let mut commands = give_up(process, view);
         process.registrations.adopt(view, now);
@@ -195,7 +195,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
     let routed =
         tandem_switching::routing::route(view.state, &here, TenantId(1), "", &(100 + to).to_string());
     let from = Party { number: (100 + from).to_string(), name: String::new() };
-    let now = Now { steady_ms: view.steady_ms, cluster: view.now };
+    let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
     match routed {
         Ok(route) => {
             let Some(exchange) = Exchange::begin(id, view, from, route, now, random) else {

@@ -88,7 +88,7 @@ impl Bench {
     }
 
     pub(super) fn now(&self) -> Now {
-        Now { steady_ms: self.now_ms, cluster: ClusterTime(self.now_ms) }
+        Now { steady_ms: self.now_ms, cluster: ClusterTime(self.now_ms), stalled_ms: 0 }
     }
 
     /// Carries out one line of a transcript: `TIME what...`; timers that are due before it run first.

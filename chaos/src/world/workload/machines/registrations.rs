@@ -44,7 +44,7 @@ impl Registrations {
         let user = User { tenant: TenantId(1), domain: "acme.example".to_owned(), party };
         let (flow, bounds) = (flow(view.node), Bounds { expires_min_s: 1, ..Bounds::default() });
         let source = Source { user: &user, flow: &flow, node_epoch: view.epoch() };
-        let now = Now { steady_ms: view.steady_ms, cluster: view.now };
+        let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         match plan(view.state, now, &bounds, &source, &request) {
             Plan::Refused { .. } | Plan::Unsupported { .. } => Vec::new(),
             Plan::Changes(changes) => {

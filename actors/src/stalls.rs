@@ -1,0 +1,58 @@
+//! Notices that the whole process stood still (a stop signal, a frozen machine): nobody reads the clock then.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use crate::shared::Shared;
+
+/// The clock is read at least so often.
+const LOOK: Duration = Duration::from_millis(250);
+/// A longer gap between two readings is a stall. It is longer than a lease, and than a busy machine makes anybody wait.
+const STALL_MS: u64 = 2_500;
+/// So long after a stall, what arrives may have waited in a socket, or be the repeat of something that did.
+const WAKING_MS: u64 = 2_000;
+
+/// The last stall of this process.
+#[derive(Debug, Default)]
+pub(crate) struct Stalls(Mutex<Seen>);
+
+#[derive(Debug, Default)]
+struct Seen {
+    read_ms: u64,
+    woke_ms: u64,
+    stalled_ms: u64,
+}
+
+impl Stalls {
+    /// Notes a reading of the steady clock. Gives the length of a stall that has just ended, else 0.
+    pub(crate) fn note(&self, steady_ms: u64) -> u64 {
+        let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let gap_ms = steady_ms.saturating_sub(seen.read_ms);
+        if gap_ms > STALL_MS {
+            (seen.woke_ms, seen.stalled_ms) = (steady_ms, gap_ms);
+        }
+        seen.read_ms = seen.read_ms.max(steady_ms);
+        let is_waking = (seen.woke_ms..seen.woke_ms + WAKING_MS).contains(&steady_ms);
+        if is_waking { seen.stalled_ms } else { 0 }
+    }
+}
+
+/// Keeps an idle node from looking like one that stood still.
+pub(crate) async fn serve(shared: Arc<Shared>) {
+    loop {
+        shared.now();
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_gap_is_told_for_a_moment_and_not_to_a_reading_from_before_it() {
+        let stalls = Stalls::default();
+        let told = [250, 2_750, 9_750, 2_749, 11_749, 11_750].map(|steady_ms| stalls.note(steady_ms));
+        assert_eq!(told, [0, 0, 7_000, 0, 7_000, 0]);
+    }
+}
