@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in FIGURES.md.
+# Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
+# docs/internals/benchmarks.md.
 #
 #   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls relay browser media commits failover binary avalanche storage"  a part
 #
@@ -348,82 +349,105 @@ number() { # number ROW: the median with a sensible count of places
     median "$1" | awk '{ if ($1 == "-") print "-"; else if ($1 >= 100) printf "%.0f\n", $1; else if ($1 >= 10) printf "%.1f\n", $1; else printf "%.3f\n", $1 }'
 }
 row() { printf '| %s | %s | %s | %s |\n' "$1" "$(number "$2")" "$([ "$3" = - ] && echo - || number "$3")" "$4"; }
-table() {
-    echo '| What | Tandem | Peer | Peer is |'
-    echo '|---|---|---|---|'
-    row 'REGISTER with digest, refresh, CPU-s per 1,000' register/refresh/tandem register/refresh/kamailio 'Kamailio, memory only'
-    row 'REGISTER with digest, new binding, CPU-s per 1,000' register/new/tandem register/new/kamailio 'Kamailio, memory only'
-    row 'A node with its registrations at rest, % of one core' idle - ''
-    row 'REGISTER refresh, p99, ms' register/p99/tandem - ''
-    row 'Call set-up and tear-down on one node, CPU-s per 1,000 (that node)' calls/one/tandem calls/kamailio 'Kamailio, no dialog state'
-    row 'Call across two nodes, CPU-s per 1,000 (all three nodes)' calls/cluster/tandem - ''
-    row 'INVITE with credentials to 200, p99, ms' calls/p99/tandem calls/p99/kamailio 'Kamailio'
-    for count in 100 400; do
-        row "Relay of $count G.711 calls, CPU-s per call-minute" relay/$count/tandem relay/$count/kamailio 'Kamailio and rtpengine, userspace'
-        row "... lost packets, %" loss/$count/tandem loss/$count/kamailio ''
-        row "... delay p50, ms" p50/$count/tandem p50/$count/kamailio ''
-        row "... delay p99, ms" p99/$count/tandem p99/$count/kamailio ''
-        row "... memory per call, KB" memory/$count/tandem memory/$count/kamailio ''
-        row "... memory not given back, KB" back/$count/tandem back/$count/kamailio ''
-    done
-    row 'Relay of 100 calls from browsers to plain phones, CPU-s per call-minute' relay/100/browsers relay/100/plain 'the same from plain phones'
-    row 'An idle WebSocket, KB' browser/socket - ''
-    row 'The first page of the console after it was asked for, ms' browser/paint_ms - ''
-    row 'The page is loaded anew in a talk: silence, ms' browser/silence_ms - ''
-    row '... the longest, ms' browser/silence_ms_max - ''
-    row 'Delay without any relay at 400 calls, p50, ms (the phones alone)' p50/400/direct - ''
-    row 'Delay without any relay at 400 calls, p99, ms (the phones alone)' p99/400/direct - ''
-    row 'A minute of 100 callers in a menu, CPU-s' media/menu_100 - ''
-    row '... of 100 who leave a message' media/recording_100 - ''
-    row '... of 100 calls between G.711 and G.722' media/g722_100 - ''
-    row '... of 100 calls between G.711 and Opus' media/opus_100 - ''
-    for size in 10 50 100; do
-        row "... of a room of $size, three of whom speak, G.711" media/room_$size - ''
-        row '... the same in Opus' media/room_opus_$size - ''
-    done
-    row 'Memory per registration, KB' memory/registration - ''
-    for writers in 1 16 256; do
-        row "Commits a second, $writers writers" commits/$writers/tandem commits/$writers/etcd 'etcd, three members, same disk'
-    done
-    row 'The program, stripped, MB' binary/mb - ''
-    row 'A node started again: API answers after, ms' binary/healthz - ''
-    row '... may take calls after, ms' binary/readyz - ''
-    row "$town phones at once: all back after, s" avalanche/seconds - ''
-    row '... waited p50, ms' avalanche/p50 - ''
-    row '... waited p99, ms' avalanche/p99 - ''
-    row '... sent away for a while (503)' avalanche/deferred - ''
-    row "Start after $commands commands, until the node may act, s" storage/start - ''
-    row 'Snapshot of 100,000 registrations, 10,000 tenants: written, s' storage/write - ''
-    row '... memory that it took, KB' storage/extra - ''
-    row '... read again, s' storage/read - ''
-    row '1,000 CDRs with their events on disk, KB' storage/cdrs - ''
-    row '... their index (rebuilt from them at any time), KB' storage/index - ''
-    for delay in 0 10 80; do
-        [ $delay = 0 ] && links='one machine' || links="links of $delay ms each way"
-        for figure in median p99 max; do row "kill -9 of the leader to the next commit, $links, $figure, ms" failover/$delay/$figure - ''; done
-    done
+table() { # table PART
+    case $1 in
+    register)
+        row 'REGISTER refresh, CPU-s per 1,000' register/refresh/tandem register/refresh/kamailio 'Kamailio, memory only'
+        row 'REGISTER of a new binding, CPU-s per 1,000' register/new/tandem register/new/kamailio 'Kamailio, memory only'
+        row 'REGISTER refresh, p99, ms' register/p99/tandem - ''
+        row 'Idle node with registrations, % of one core' idle - ''
+        row 'Memory per registration, KB' memory/registration - ''
+        ;;
+    calls)
+        row 'Call on one node, CPU-s per 1,000 (that node)' calls/one/tandem calls/kamailio 'Kamailio, no dialog state'
+        row 'Call across two nodes, CPU-s per 1,000 (all three nodes)' calls/cluster/tandem - ''
+        row 'INVITE with credentials to 200, p99, ms' calls/p99/tandem calls/p99/kamailio 'Kamailio'
+        ;;
+    relay)
+        for count in 100 400; do
+            row "Relay of $count G.711 calls, CPU-s per call-minute" relay/$count/tandem relay/$count/kamailio 'Kamailio and rtpengine, userspace'
+            row "... lost packets, %" loss/$count/tandem loss/$count/kamailio ''
+            row "... delay p50, ms" p50/$count/tandem p50/$count/kamailio ''
+            row "... delay p99, ms" p99/$count/tandem p99/$count/kamailio ''
+            row "... memory per call, KB" memory/$count/tandem memory/$count/kamailio ''
+            row "... memory not released, KB" back/$count/tandem back/$count/kamailio ''
+        done
+        row 'Delay of 400 calls without a relay, p50, ms' p50/400/direct - ''
+        row 'Delay of 400 calls without a relay, p99, ms' p99/400/direct - ''
+        ;;
+    browser)
+        row 'Relay of 100 WebRTC calls, CPU-s per call-minute' relay/100/browsers relay/100/plain 'Tandem, plain RTP'
+        row 'Idle WebSocket, KB' browser/socket - ''
+        row 'First page of the console, ms' browser/paint_ms - ''
+        row 'Silence when the page reloads in a call, median, ms' browser/silence_ms - ''
+        row '... maximum, ms' browser/silence_ms_max - ''
+        ;;
+    media)
+        row '100 callers in an IVR menu, CPU-s per minute' media/menu_100 - ''
+        row '100 voicemail recordings, CPU-s per minute' media/recording_100 - ''
+        row '100 calls between G.711 and G.722, CPU-s per minute' media/g722_100 - ''
+        row '100 calls between G.711 and Opus, CPU-s per minute' media/opus_100 - ''
+        for size in 10 50 100; do
+            row "Conference of $size with three speakers, G.711, CPU-s per minute" media/room_$size - ''
+            row '... in Opus' media/room_opus_$size - ''
+        done
+        ;;
+    commits)
+        for writers in 1 16 256; do
+            row "Commits per second, writers: $writers" commits/$writers/tandem commits/$writers/etcd 'etcd, three members, same disk'
+        done
+        ;;
+    failover)
+        for delay in 0 10 80; do
+            [ $delay = 0 ] && links='no link delay' || links="$delay ms each way"
+            for figure in median p99 max; do row "Leader killed to next commit, $links, $figure, ms" failover/$delay/$figure - ''; done
+        done
+        ;;
+    binary)
+        row 'Stripped binary, MB' binary/mb - ''
+        row 'Restart until the API answers, ms' binary/healthz - ''
+        row 'Restart until the node takes calls, ms' binary/readyz - ''
+        ;;
+    avalanche)
+        row "$town phones at once: all registered after, s" avalanche/seconds - ''
+        row '... wait p50, ms' avalanche/p50 - ''
+        row '... wait p99, ms' avalanche/p99 - ''
+        row '... deferred with 503' avalanche/deferred - ''
+        ;;
+    storage)
+        row "Restart after $commands commands, s" storage/start - ''
+        row 'Snapshot of 100,000 registrations and 10,000 tenants: write, s' storage/write - ''
+        row '... extra memory, KB' storage/extra - ''
+        row '... read, s' storage/read - ''
+        row '1,000 CDRs with their events on disk, KB' storage/cdrs - ''
+        row '... their index, KB' storage/index - ''
+        ;;
+    esac
 }
-# Rows of parts that were not run are left out.
-table | grep -vE '^\| .* \| - \| - \|' >"$work/table"
+
+# The page has one table for each part between its two markers. A part that measured nothing keeps its table.
+page=docs/internals/benchmarks.md begin='<!-- make bench: begin -->' end='<!-- make bench: end -->'
+section() { # section PART
+    local measured
+    measured=$(table "$1" | grep -vE '^\| .* \| - \| - \|')
+    if [ -z "$measured" ]; then
+        sed -n "/^$begin\$/,/^$end\$/p" "$page" | sed '$d' | awk -v head="### \`$1\`" '/^### / { keep = $0 == head } keep'
+        return
+    fi
+    {
+        printf '### `%s`\n\n`%sBENCH_ONLY=%s make bench`: ' "$1" "${BENCH_QUICK:+BENCH_QUICK=1 }" "$1"
+        if [ "$rounds" = 1 ]; then echo "one short run."; else echo "full run."; fi
+        echo "$(nproc) cores ($(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)), $(uname -sr)."
+        echo "Kamailio $(kamailio -v | awk 'NR==1 {print $3}'), rtpengine $(rtpengine --version 2>&1 | awk 'NR==1 {print $2}')," \
+            "etcd $(etcd --version | awk 'NR==1 {print $3}')."
+        printf '\n| Measurement | Tandem | Peer | Peer is |\n|---|---|---|---|\n%s\n\n' "$measured"
+    } | tee -a "$work/table"
+}
+: >"$work/table"
+for part in register calls relay browser media commits failover binary avalanche storage; do section $part; done >"$work/section"
 cat "$work/table"
-{
-    echo "## $(date -u +%Y-%m-%d): \`${BENCH_QUICK:+BENCH_QUICK=1 }${BENCH_ONLY:+BENCH_ONLY=\"$BENCH_ONLY\" }make bench\`"
-    echo
-    echo "$(nproc) cores, generator included; $(uname -sr); commit $(git rev-parse --short HEAD 2>/dev/null || echo unknown);" \
-        "Kamailio $(kamailio -v | awk 'NR==1 {print $3}'), rtpengine $(rtpengine --version 2>&1 | awk 'NR==1 {print $2}')," \
-        "etcd $(etcd --version | awk 'NR==1 {print $3}')."
-    if [ "$rounds" = 1 ]; then echo "One short round."; else echo "Medians of $rounds."; fi
-    echo "CPU seconds of the process tree from /proc; calls and registrations are counted only when they succeeded."
-    echo
-    cat "$work/table"
-    echo
-} >"$work/section"
-if [ -f FIGURES.md ]; then
-    # The newest section comes first, after the head.
-    awk -v section="$work/section" 'BEGIN { while ((getline line < section) > 0) text = text line "\n" }
-        /^## / && !done { printf "%s", text; done = 1 } { print } END { if (!done) printf "\n%s", text }' FIGURES.md >"$work/figures"
-else
-    { printf '# Figures\n\nWhat `make bench` measured, newest first. Read ratios, and ignore gaps under 25 %%.\n\n'; cat "$work/section"; } >"$work/figures"
-fi
-cp "$work/figures" FIGURES.md
-say "done in $(($(date +%s) - began)) s; FIGURES.md has the table; logs in $work"
+[ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
+    { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
+{ sed "/^$begin\$/q" "$page" && echo && cat "$work/section" && sed -n "/^$end\$/,\$p" "$page"; } >"$work/page" &&
+    cp "$work/page" "$page" || exit 1
+say "done in $(($(date +%s) - began)) s; $page has the tables; logs in $work"
