@@ -1,17 +1,32 @@
-//! The console: files that `make` built, as they stand in the binary. Every node serves them.
+//! The web console's static files. `build.rs` embeds them, and every node serves them.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
-use rust_embed::{EmbeddedFile, RustEmbed};
+use sha2::{Digest as _, Sha256};
 
 use crate::problem::Problem;
 use crate::token::hex;
 
-/// `console/build.sh` makes them; without it there are none.
-#[derive(RustEmbed)]
-#[folder = "../console/dist"]
-#[exclude = ".gitignore"]
-struct Files;
+/// Name and content of each file. Empty if the build machine had no Node.js.
+const EMBEDDED: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
+
+struct File {
+    content: &'static [u8],
+    etag: String,
+}
+
+static FILES: LazyLock<BTreeMap<&str, File>> = LazyLock::new(|| {
+    let etag = |content| format!("\"{}\"", hex(Sha256::digest(content).get(..16).unwrap_or_default()));
+    EMBEDDED.iter().map(|&(name, content)| (name, File { content, etag: etag(content) })).collect()
+});
+
+/// Whether this binary was built with the console.
+pub fn has_console() -> bool {
+    !EMBEDDED.is_empty()
+}
 
 const PAGE: &str = "index.html";
 /// Nothing but our own files runs there, and no other site may show it. Its phone and its questions go to all nodes.
@@ -24,7 +39,7 @@ const SAFE: [(HeaderName, &str); 4] = [
     (header::CACHE_CONTROL, "no-cache"),
 ];
 const NOT_BUILT: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem</title>\
-    <p>This binary was built without the console: <code>make build</code> builds both, with Node.js 20.</html>";
+    <p>This binary was built without the console: install Node.js 20 or later and build it again.</html>";
 
 /// What no route of the API has: a file, or the page for a path of its own.
 pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
@@ -32,7 +47,7 @@ pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Respo
     let is_page = !path.starts_with("v1/") && !path.contains('.');
     let name = if is_page { PAGE } else { path };
     let is_read = matches!(method, Method::GET | Method::HEAD);
-    match Files::get(name).filter(|_| is_read) {
+    match FILES.get(name).filter(|_| is_read) {
         Some(plain) => found(name, plain, &headers),
         None if is_read && path.is_empty() => {
             (SAFE, [(header::CONTENT_TYPE, "text/html; charset=utf-8")], NOT_BUILT).into_response()
@@ -42,14 +57,14 @@ pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Respo
 }
 
 /// Packed, if the browser takes that; and not at all, if it has it.
-fn found(name: &str, plain: EmbeddedFile, headers: &HeaderMap) -> Response {
+fn found(name: &str, plain: &File, headers: &HeaderMap) -> Response {
     let has = |name: HeaderName, wanted: &str| {
         let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
         values
             .flat_map(|value| value.split(','))
             .any(|one| one.split(';').next().map(str::trim) == Some(wanted))
     };
-    let tag = format!("\"{}\"", hex(plain.metadata.sha256_hash().get(..16).unwrap_or_default()));
+    let tag = plain.etag.clone();
     let kind = match name.rsplit('.').next() {
         Some("html") => "text/html; charset=utf-8",
         Some("js") => "text/javascript; charset=utf-8",
@@ -61,10 +76,12 @@ fn found(name: &str, plain: EmbeddedFile, headers: &HeaderMap) -> Response {
     if has(header::IF_NONE_MATCH, &tag) {
         return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
     }
-    let packed = Files::get(&format!("{name}.br")).filter(|_| has(header::ACCEPT_ENCODING, "br"));
+    let packed = FILES.get(format!("{name}.br").as_str()).filter(|_| has(header::ACCEPT_ENCODING, "br"));
     match packed {
-        Some(packed) => (SAFE, about, [(header::ETAG, tag)], [(header::CONTENT_ENCODING, "br")], packed.data)
-            .into_response(),
-        None => (SAFE, about, [(header::ETAG, tag)], plain.data).into_response(),
+        Some(packed) => {
+            (SAFE, about, [(header::ETAG, tag)], [(header::CONTENT_ENCODING, "br")], packed.content)
+                .into_response()
+        }
+        None => (SAFE, about, [(header::ETAG, tag)], plain.content).into_response(),
     }
 }

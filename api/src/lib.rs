@@ -34,6 +34,7 @@ pub mod token;
 pub mod views;
 
 pub use api::{Api, Limits};
+pub use console::has_console;
 pub use page::List;
 pub use problem::Problem;
 pub use router::openapi;

@@ -7,12 +7,13 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use argon2::Argon2;
-use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
+use argon2::password_hash::phc::PasswordHash;
+use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use subtle::ConstantTimeEq as _;
 use tandem_cluster::Cluster;
 use tandem_state::config::{User, is_password_hash};
 use tokio::sync::Semaphore;
-use totp_rs::{Algorithm, Secret, TOTP};
+use totp_rs::{Builder, Secret};
 
 use crate::problem::Problem;
 use crate::token::hex;
@@ -63,10 +64,10 @@ fn hash(password: &str, known: &str) -> String {
         return known.to_owned();
     }
     let mut salt = [0_u8; 16];
-    let drawn = getrandom::fill(&mut salt).ok().and_then(|()| SaltString::encode_b64(&salt).ok());
-    let hash = drawn
-        .and_then(|salt| Some(Argon2::default().hash_password(password.as_bytes(), &salt).ok()?.to_string()));
-    hash.unwrap_or_default()
+    let salted = getrandom::fill(&mut salt).ok();
+    let hash =
+        salted.and_then(|()| Argon2::default().hash_password_with_salt(password.as_bytes(), &salt).ok());
+    hash.map(|hash| hash.to_string()).unwrap_or_default()
 }
 
 fn is_right(password: &str, hash: &str) -> bool {
@@ -102,7 +103,7 @@ pub(crate) async fn knows_password(
 pub(crate) fn second_factor(email: &str) -> Option<(String, String)> {
     let mut secret = [0_u8; 20];
     getrandom::fill(&mut secret).ok()?;
-    let secret = Secret::Raw(secret.to_vec()).to_encoded().to_string();
+    let secret = Secret::new_stack(secret).to_base32();
     let address = format!("otpauth://totp/Tandem:{email}?secret={secret}&issuer=Tandem");
     Some((secret, address))
 }
@@ -113,11 +114,11 @@ const STEP_S: u64 = 30;
 /// Which code of this secret it is, if it is the present one or its neighbour (RFC 6238 section 5.2) and later than the one that was `used`
 /// last.
 pub(crate) fn step_of_code(secret: &str, code: &str, now_s: u64, used: u64) -> Option<u64> {
-    let secret = Secret::Encoded(secret.to_owned()).to_bytes().ok()?;
-    let factor = TOTP::new(Algorithm::SHA1, 6, 0, STEP_S, secret).ok()?;
+    let secret = Secret::try_from_base32(secret).ok()?;
+    let factor = Builder::new().with_secret(secret).with_skew(0).with_step_duration(STEP_S).build().ok()?;
     let now = now_s / STEP_S;
     let mut steps = now.saturating_sub(1)..=now + 1;
-    steps.find(|step| *step > used && factor.check(code, step * STEP_S))
+    steps.find(|step| *step > used && factor.check(code, step * STEP_S).is_some())
 }
 
 /// Who tried, as far as he is known.

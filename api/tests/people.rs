@@ -87,11 +87,11 @@ async fn a_second_factor_is_asked_for_once_it_was_proved() {
     let drawn = node.ask("POST", "/v1/session/second-factor", token, None, &[]).await;
     assert!(drawn.body["uri"].as_str().unwrap().starts_with("otpauth://totp/"), "{}", drawn.text);
     let secret = drawn.body["secret"].as_str().unwrap();
-    let bytes = totp_rs::Secret::Encoded(secret.to_owned()).to_bytes().unwrap();
-    let factor = totp_rs::TOTP::new(totp_rs::Algorithm::SHA1, 6, 1, 30, bytes).unwrap();
+    let bytes = totp_rs::Secret::try_from_base32(secret).unwrap();
+    let factor = totp_rs::Builder::new().with_secret(bytes).build().unwrap();
     // The clock is read once: a new period of 30 s may begin during the test.
     let began_s = node.cluster.view().time.0 / 1_000;
-    let code = || factor.generate(began_s);
+    let code = || factor.generate(began_s).to_string();
     let set = async |body: Value| {
         node.ask("PUT", "/v1/session/second-factor", token, Some(&body), &[]).await.status
     };
@@ -102,7 +102,7 @@ async fn a_second_factor_is_asked_for_once_it_was_proved() {
     assert_eq!((without.status, &without.body["field"]), (422, &"code".into()), "{}", without.text);
     let with = |code: String| json!({"email": "ann@acme.example", "password": PASSWORD, "code": code});
     assert_eq!(log_in(&node, with(code()), &[]).await.status, 401, "it was used to set the factor up");
-    let next = factor.generate(began_s + 30);
+    let next = factor.generate(began_s + 30).to_string();
     assert_eq!(log_in(&node, with(next.clone()), &[]).await.status, 201, "a phone's clock may be fast");
     assert_eq!(log_in(&node, with(next), &[]).await.status, 401, "none counts twice");
     node.stop().await;

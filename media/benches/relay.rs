@@ -1,4 +1,4 @@
-//! Cost of one relayed packet without system calls: `cargo bench -p tandem-media`.
+//! Cost of one relayed packet without system calls: `cargo bench -p tandem-media --features bench`.
 
 #![allow(missing_docs, reason = "criterion makes the functions")]
 

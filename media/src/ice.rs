@@ -4,7 +4,7 @@
 use std::fmt;
 use std::net::SocketAddr;
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use is::stun::{StunMessage, TransId};
 use sha1::Sha1;
 
@@ -61,7 +61,7 @@ pub fn check(theirs: &Credentials, own_ufrag: &str) -> Vec<u8> {
 }
 
 fn hmac_sha1(key: &[u8], parts: &[&[u8]]) -> [u8; 20] {
-    let mut mac = <Hmac<Sha1> as Mac>::new_from_slice(key).expect("HMAC takes keys of any length");
+    let mut mac = Hmac::<Sha1>::new_from_slice(key).expect("HMAC takes keys of any length");
     parts.iter().for_each(|part| mac.update(part));
     mac.finalize().into_bytes().into()
 }

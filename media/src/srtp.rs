@@ -129,8 +129,7 @@ impl Secret {
     pub fn key(&self, name: &[u8]) -> MasterKey {
         let mut key = [0; MASTER_LEN];
         for (nth, part) in key.chunks_mut(20).enumerate() {
-            let mut mac =
-                <Hmac<Sha1> as Mac>::new_from_slice(&self.0).expect("HMAC takes keys of any length");
+            let mut mac = Hmac::<Sha1>::new_from_slice(&self.0).expect("HMAC takes keys of any length");
             mac.update(&[u8::try_from(nth).unwrap_or(0)]);
             mac.update(name);
             part.iter_mut().zip(mac.finalize().into_bytes()).for_each(|(octet, made)| *octet = made);
@@ -320,7 +319,7 @@ impl Cipher {
             }
             Suite::Long | Suite::Short => {
                 derive(1, &mut auth);
-                let mac = <Hmac<Sha1> as Mac>::new_from_slice(&auth).expect("HMAC takes keys of any length");
+                let mac = Hmac::<Sha1>::new_from_slice(&auth).expect("HMAC takes keys of any length");
                 Cipher::Counter(Counter { key, salt, mac })
             }
         }

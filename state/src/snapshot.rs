@@ -133,9 +133,9 @@ impl State {
 
     /// SHA-256 over the state (derived tables left out): equal on all nodes at one log position.
     pub fn hash(&self) -> [u8; 32] {
-        let mut hasher = BufWriter::with_capacity(16 * 1024, Sha256::new());
+        let mut hasher = BufWriter::with_capacity(16 * 1024, Hashing(Sha256::new()));
         self.write_body(&mut hasher).expect("a hasher takes all bytes");
-        hasher.into_inner().expect("a hasher takes all bytes").finalize().into()
+        hasher.into_inner().expect("a hasher takes all bytes").0.finalize().into()
     }
 
     fn write_body(&self, to: impl Write) -> std::io::Result<()> {
@@ -222,6 +222,21 @@ fn read_into<K: Record + Ord + Clone, V: Record + Clone>(
     }
     table.insert(key, value);
     Ok(())
+}
+
+/// Hashes what is written to it.
+#[derive(Debug)]
+struct Hashing(Sha256);
+
+impl Write for Hashing {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        self.0.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
 }
 
 #[cfg(test)]

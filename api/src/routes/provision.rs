@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
 use minijinja::Environment;
-use rust_embed::RustEmbed;
 use serde::Serialize;
 use subtle::ConstantTimeEq as _;
 use tandem_state::config::{ConfigChange, Device, Edge as _, Kind, Resource, Token};
@@ -18,9 +17,8 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::token;
 
-#[derive(RustEmbed)]
-#[folder = "phones"]
-struct Templates;
+/// The files of `api/phones`, by `vendor/name`.
+const TEMPLATES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/phones.rs"));
 
 /// Stands in a template's name for the phone's address.
 const MAC: &str = "{mac}";
@@ -110,13 +108,13 @@ fn is_its(view: &State, owner: TenantId, device: &Device, secret: &str) -> bool 
 
 /// Which phone asks by this name, and by which template.
 fn asked<'a>(view: &'a State, file: &str) -> Option<(String, TenantId, &'a Device)> {
-    Templates::iter().find_map(|template| {
+    TEMPLATES.iter().find_map(|(template, _)| {
         let (vendor, name) = template.split_once('/')?;
         let (before, after) = name.split_once(MAC)?;
         let mac = Device::plain_key(file.strip_prefix(before)?.strip_suffix(after)?);
         let (owner, _) = view.claims.get(&(Kind::Device, mac.clone()))?;
         let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == vendor)?;
-        Some((template.to_string(), *owner, device))
+        Some(((*template).to_owned(), *owner, device))
     })
 }
 
@@ -135,8 +133,8 @@ fn rendered(view: &State, owner: TenantId, device: &Device, template: &str) -> O
         servers: servers.into_iter().map(|(host, _)| host).collect(),
         keys: device.keys.iter().map(|number| Key { number, name: name_of(number) }).collect(),
     };
-    let source = String::from_utf8(Templates::get(template)?.data.into_owned()).ok()?;
-    let made = Environment::new().render_named_str(template, &source, settings);
+    let (_, source) = TEMPLATES.iter().find(|(name, _)| *name == template)?;
+    let made = Environment::new().render_named_str(template, str::from_utf8(source).ok()?, settings);
     made.inspect_err(|error| tracing::error!(template, %error, "a phone's settings can't be written")).ok()
 }
 

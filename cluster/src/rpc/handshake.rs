@@ -8,7 +8,7 @@
 
 use std::io;
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use tandem_record::{Record, encode};
 use tandem_state::{ClusterId, Incarnation, NodeId, Role};
@@ -476,14 +476,14 @@ pub(crate) fn random_number() -> io::Result<u64> {
 
 /// HMAC-SHA256 of a label of its own under the cluster key.
 pub(crate) fn derived_key(key: &Key, purpose: &str) -> [u8; 32] {
-    let mut mac = <Hmac<Sha256> as Mac>::new_from_slice(key).expect("HMAC takes keys of any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
     mac.update(b"tandem derived key\0");
     mac.update(purpose.as_bytes());
     mac.finalize().into_bytes().into()
 }
 
 fn mac(secret: &Key, hello: &[u8], nonce: &[u8; 32]) -> Hmac<Sha256> {
-    let mut mac = <Hmac<Sha256> as Mac>::new_from_slice(secret).expect("HMAC takes keys of any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(secret).expect("HMAC takes keys of any length");
     mac.update(b"tandem join\0");
     mac.update(nonce);
     mac.update(hello);

@@ -7,7 +7,7 @@ use std::io::{self, Read, Write};
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use chacha20poly1305::aead::Aead;
-use chacha20poly1305::{ChaCha20Poly1305, Key, KeyInit, Nonce};
+use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce};
 
 use crate::rpc::handshake::random;
 
@@ -50,7 +50,7 @@ impl Pieces {
         Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
             .hash_password_into(passphrase.as_bytes(), salt, &mut key)
             .map_err(unfit)?;
-        Ok(Pieces { cipher: ChaCha20Poly1305::new(Key::from_slice(&key)), number: 0 })
+        Ok(Pieces { cipher: ChaCha20Poly1305::new(&key.into()), number: 0 })
     }
 
     fn nonce(&mut self, last: bool) -> Nonce {
