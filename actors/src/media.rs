@@ -47,6 +47,10 @@ impl Actor for MediaControl {
             Event::Node { session, event: node::Event::Digit(end, digit) } => {
                 (session, call::Input::Pressed { end, digit }, false)
             }
+            Event::Node { session, event: node::Event::Unheard(end) } => {
+                metrics::counter!("tandem_takeover_reoffers_total").increment(1);
+                (session, call::Input::Unheard(end), false)
+            }
             Event::Node { session, event: node::Event::Played(clip) } => {
                 (session, call::Input::Played(clip), false)
             }

@@ -13,7 +13,7 @@ use tandem_switching::call::{Chore, Wanted};
 use tandem_switching::registration::BindingId;
 use tandem_switching::{
     Call, Now, Registration, call, observing, qualify, queue, registration, room, routing, settings,
-    voicemail,
+    succession, voicemail,
 };
 use tandem_transport::rtp::{Session, SessionCounters};
 
@@ -273,9 +273,18 @@ impl CallPorts {
         }
         let ports = Arc::clone(self);
         tokio::spawn(async move {
-            tokio::time::sleep(LINGER).await;
+            let _ = tokio::time::timeout(LINGER, ports.until_media_has_moved()).await;
             drop(ports.media.close());
         });
+    }
+
+    /// Relaying any longer would pull phones that send to the source of their last packet back to this node.
+    async fn until_media_has_moved(&self) {
+        let Some(here) = self.media.local_rtp(EndId(0)) else { return };
+        while succession::has_media_at(&self.shared.cluster.view(), self.call, here.ip()) {
+            tokio::time::sleep(LINGER_POLL).await;
+        }
+        tokio::time::sleep(IN_FLIGHT).await;
     }
 }
 
@@ -303,8 +312,11 @@ fn apply(call: CallId, media: &Session, plan: MediaPlan) {
     }
 }
 
-/// How long the media of a call that was handed over carries on: its phones have heard of the new owner by then.
+/// The longest time that a node goes on relaying a call that it has handed over.
 pub(crate) const LINGER: std::time::Duration = std::time::Duration::from_secs(2);
+const LINGER_POLL: std::time::Duration = std::time::Duration::from_millis(20);
+/// Allows for RTP that the phones sent before the new owner's ACK reached them.
+const IN_FLIGHT: std::time::Duration = std::time::Duration::from_millis(60);
 /// How long a transfer waits for the log.
 const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
 /// How long the end of a call waits for its media figures.

@@ -31,6 +31,8 @@ pub enum Event {
     Digit(EndId, char),
     /// All of this clip was played.
     Played(u32),
+    /// After a takeover, the party at this end sends no RTP in spite of the keep-alives.
+    Unheard(EndId),
     /// More of a recording.
     Recorded {
         /// Which.

@@ -76,6 +76,9 @@ pub struct EndPlan {
     pub srtp: Option<crate::srtp::Keys>,
     /// The far party checks by which way it reaches us, and is sent to by that one: `remote` says nothing.
     pub ice: Option<crate::ice::Credentials>,
+    /// Set after a takeover: while no RTP passes in either direction, the party is sent silence in this payload type.
+    /// A phone that sends to the source of the last packet may still be sending to the call's previous owner.
+    pub keepalive: Option<PayloadType>,
 }
 
 /// A payload type number of one leg and the codec that it stands for there (RFC 8866 `a=rtpmap`).
@@ -295,6 +298,7 @@ impl EndPlan {
             keys: None,
             srtp: None,
             ice: None,
+            keepalive: None,
         }
     }
 }

@@ -8,6 +8,7 @@
 //! Encrypted datagrams are [opened](Relay::unprotect) before and [sealed](Relay::protect) after that.
 
 mod end;
+mod keepalive;
 mod nodes;
 mod payloads;
 mod report;
@@ -159,7 +160,7 @@ impl Relay {
             Verdict::Restarted => true,
             Verdict::First | Verdict::Next | Verdict::Late => false,
         };
-        end_state.heard_us = Some(now_us);
+        (end_state.heard_us, end_state.rtp_us) = (Some(now_us), Some(now_us));
         let pressed = end_state.pressed(header, packet);
         self.last_heard_us = Some(now_us);
         self.events.extend(pressed.map(|key| node::Event::Digit(end, key)));

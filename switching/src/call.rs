@@ -301,6 +301,7 @@ impl Call {
             Input::FaxAgreed => self.fax_agreed(),
             Input::Played(clip) => self.played(now, clip),
             Input::MediaSilent { since_ms } => self.silent(now, since_ms),
+            Input::Unheard(end) => self.offer_again(now, end),
             Input::EndSilent { end, since_ms } => self.ask_if_there(now, end, since_ms),
             Input::Handshake { end, handshake } => self.agreed_on_keys(end, handshake),
             Input::MediaFigures(quality) => self.figures(now, quality),

@@ -308,3 +308,11 @@ pub fn came_back(known: &Known<'_>, call: &Call, binding: &Binding) -> Vec<Input
     let way = way(known, &spec.flow);
     legs.map(|leg| Input::Reachable { leg: leg.id, way: way.clone() }).collect()
 }
+
+/// Whether, by the Raft log, a party of this call was last offered media at this address. The new owner commits the new
+/// SDP once every party has accepted it.
+pub fn has_media_at(view: &tandem_state::State, id: tandem_state::CallId, address: std::net::IpAddr) -> bool {
+    let connection = format!("c=IN {} {address}", if address.is_ipv4() { "IP4" } else { "IP6" });
+    let mut legs = view.calls.get(&id).into_iter().flat_map(|record| crate::call::legs_of(view, record));
+    legs.any(|leg| leg.media.local_sdp.lines().any(|line| line == connection))
+}

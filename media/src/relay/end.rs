@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use super::keepalive::Keepalive;
 use super::payloads::{Payloads, Translation};
 use super::report::Reports;
 use super::{EndCounters, Fan};
@@ -35,6 +36,9 @@ pub(super) struct End {
     pub(super) rtcp_mux: bool,
     /// When it sent sound or a report last.
     pub(super) heard_us: Option<u64>,
+    /// When it last sent RTP.
+    pub(super) rtp_us: Option<u64>,
+    pub(super) keepalive: Option<Keepalive>,
     /// By which payload type it tells keys, and the time of the last one.
     keys: Option<u8>,
     last_key: Option<u32>,
@@ -73,6 +77,8 @@ impl End {
             sent_clock_rate: 8000,
             rtcp_mux: false,
             heard_us: None,
+            rtp_us: None,
+            keepalive: None,
             keys: None,
             last_key: None,
             srtp: None,
@@ -93,6 +99,8 @@ impl End {
         self.resumed |= (may_receive && !self.may_receive) || (may_send && !self.may_send);
         self.may_send = may_send;
         self.may_receive = may_receive;
+        let keepalive = plan.and_then(|plan| plan.keepalive.as_ref());
+        self.keepalive = Keepalive::planned(self.keepalive.take(), now_us, keepalive);
         let Some(plan) = plan else { return };
         let EndPlan { carries, remote: described, signals_from, symmetric, .. } = *plan;
         self.carries = carries;

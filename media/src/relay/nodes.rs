@@ -16,9 +16,15 @@ use crate::stream::Source;
 const NODES: EndId = EndId(u32::MAX);
 /// Version 2, and nothing more (RFC 3550 section 5.1).
 const FIRST_OCTET: u8 = 0x80;
+const FRAMES_PER_SECOND: u32 = 50;
 
 impl Relay {
-    /// Whether it has to be asked to speak.
+    /// Whether [`Relay::speak`] must be called every 20 ms.
+    pub fn needs_clock(&self) -> bool {
+        self.has_nodes() || self.ends.iter().any(|end| end.keepalive.is_some())
+    }
+
+    /// Whether the plan has nodes.
     pub fn has_nodes(&self) -> bool {
         !self.nodes.is_empty()
     }
@@ -49,9 +55,10 @@ impl Relay {
                 return Some((Forward { end: frame.to, to }, len));
             }
         }
-        self.nodes.iter().filter_map(|node| node.datagram_wire()).find_map(|(end, wire)| {
+        let datagram = self.nodes.iter().filter_map(|node| node.datagram_wire()).find_map(|(end, wire)| {
             Some((Forward { end, to: self.end(end)?.target()? }, wire.0.next_datagram(out)?))
-        })
+        });
+        datagram.or_else(|| self.keep_alive(now_us, out))
     }
 
     /// Hands a datagram to the program that is wired to its end; false if there is none.
@@ -140,7 +147,12 @@ impl Relay {
 }
 
 impl End {
-    fn encode(&mut self, (number, coding): (u8, Coding), samples: &[i16; FRAME], out: &mut [u8]) -> usize {
+    pub(super) fn encode(
+        &mut self,
+        (number, coding): (u8, Coding),
+        samples: &[i16; FRAME],
+        out: &mut [u8],
+    ) -> usize {
         if self.says.as_ref().is_none_or(|(known, _)| *known != number) {
             self.says = Some((number, Encoder::new(coding)));
         }
@@ -152,26 +164,38 @@ impl End {
     fn put(
         &mut self,
         now_us: u64,
-        (source, number): (EndId, u32),
+        frame: (EndId, u32),
         out: &mut [u8],
         code: impl FnOnce(&mut End, (u8, Coding), &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
-        let to = self.target().filter(|_| self.carries != Carries::Datagrams)?;
         let (payload_type, coding) = self.payloads.voice()?;
-        let length = code(self, (payload_type, coding), out.get_mut(HEADER_LEN..HEADER_LEN + CODED_MAX)?)?;
-        let len = HEADER_LEN + length;
-        let packet = out.get_mut(..len).filter(|_| length > 0)?;
+        self.put_frame(now_us, frame, (payload_type, RATE * coding.ticks()), out, |end, payload| {
+            code(end, (payload_type, coding), payload).filter(|length| *length > 0)
+        })
+    }
+
+    /// The same in a given payload type. `number` counts the frames of `source`.
+    pub(super) fn put_frame(
+        &mut self,
+        now_us: u64,
+        (source, number): (EndId, u32),
+        (payload_type, clock_rate): (u8, u32),
+        out: &mut [u8],
+        code: impl FnOnce(&mut End, &mut [u8]) -> Option<usize>,
+    ) -> Option<(SocketAddr, usize)> {
+        let to = self.target().filter(|_| self.carries != Carries::Datagrams)?;
+        let len = HEADER_LEN + code(self, out.get_mut(HEADER_LEN..HEADER_LEN + CODED_MAX)?)?;
+        let packet = out.get_mut(..len)?;
         *packet.first_mut()? = FIRST_OCTET;
         let [.., high, low] = number.to_be_bytes();
-        let ticks = u32::try_from(FRAME).unwrap_or(0) * coding.ticks();
         let header = Header {
             marker: false,
             payload_type,
             sequence: u16::from_be_bytes([high, low]),
-            timestamp: number.wrapping_mul(ticks),
+            timestamp: number.wrapping_mul(clock_rate / FRAMES_PER_SECOND),
             ssrc: 0,
         };
-        let (source, clock_rate) = (Source { end: source, ssrc: 0 }, RATE * coding.ticks());
+        let source = Source { end: source, ssrc: 0 };
         let fan = Fan { header, source, now_us, clock_rate, restarted: false, next_sink: 0 };
         packet::write(self.rewrite(&fan, payload_type, len), packet);
         Some((to, len))

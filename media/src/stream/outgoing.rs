@@ -102,6 +102,11 @@ impl OutgoingStream {
         self.counters
     }
 
+    /// When the last packet was sent.
+    pub fn sent_us(&self) -> Option<u64> {
+        self.sent_us
+    }
+
     /// The source that is heard now.
     pub fn source(&self) -> Option<Source> {
         self.source

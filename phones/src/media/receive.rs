@@ -112,6 +112,10 @@ impl Receiver {
                 None => {}
             }
         }
+        // The switch's keep-alives after a takeover are G.711 silence. They must not hide a gap in the audio.
+        if matches!(bytes.get(HEADER..length), Some(payload) if is_silence(payload)) {
+            return;
+        }
         let now = self.now();
         let (Some(heard), Some(stamp)) = (self.heard.get_mut(index), Stamp::read(&bytes, length)) else {
             self.report.foreign += 1;
@@ -163,6 +167,10 @@ impl Receiver {
         }
         report
     }
+}
+
+fn is_silence(payload: &[u8]) -> bool {
+    [0xff, 0xd5].iter().any(|silence| payload.iter().all(|octet| octet == silence))
 }
 
 struct Stamp {

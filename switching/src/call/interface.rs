@@ -83,6 +83,8 @@ pub enum Input {
         /// For how long.
         since_ms: u64,
     },
+    /// The party at this end accepted the re-INVITE of a takeover, and sends no RTP here.
+    Unheard(EndId),
     /// One side alone has sent none for a while.
     EndSilent {
         /// By its end of the media session.

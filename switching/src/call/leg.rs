@@ -50,6 +50,8 @@ pub struct Leg {
     pub(super) asked_ms: u64,
     /// What it is told now is no more than a wish.
     pub(super) may_refuse: bool,
+    /// How far the leg's media has moved to this node after a takeover.
+    pub(super) media_move: super::refresh::MediaMove,
     /// Its next re-INVITE changes between sound and T.38.
     pub(super) switchover: Option<Box<super::fax::Switchover>>,
     /// How often in a row its phone said nothing at all to being told.

@@ -308,13 +308,17 @@ impl Leg {
 
     /// The first of ours that the far end has too, whoever of the two offered.
     pub(super) fn agreed_codec(&self) -> Option<String> {
+        Some(self.agreed_payload()?.label())
+    }
+
+    pub(super) fn agreed_payload(&self) -> Option<tandem_sip::sdp::Codec> {
         let local = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut line = local.audio()?.clone();
         if let Some(theirs) = remote.as_ref().and_then(Sdp::audio) {
             line.retain_formats(|format| theirs.formats.iter().any(|their| their == format));
         }
-        Some(line.chosen()?.label())
+        line.chosen()
     }
 }
 
@@ -364,6 +368,7 @@ impl Call {
         for end in plan.ends.iter_mut().filter(|_| talks) {
             let leg = if end.end == callee.media.end { callee } else { &self.caller };
             end.keys = leg.may_key().then(|| leg.event_number()).flatten();
+            end.keepalive = leg.keepalive();
         }
         plan.watch_silence = talks && !held;
         if self.are_unlike(callee) {

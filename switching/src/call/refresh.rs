@@ -2,6 +2,7 @@
 //! until it knows. Nothing here is in a hurry to end a call: what can't be reached is tried again, for the phones may still
 //! hear each other.
 
+use tandem_media::plan::{EndId, PayloadType};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -35,6 +36,20 @@ pub(super) enum Refresh {
     Due { at_ms: u64, tries: u32 },
     /// Our re-INVITE of this CSeq number is open.
     Asked { cseq: u32, tries: u32 },
+}
+
+/// The stages in which a leg's media moves to the call's new owner.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum MediaMove {
+    /// The leg began at this node.
+    #[default]
+    None,
+    /// The phone has not accepted this node's media address yet. The previous owner may still be relaying.
+    Offered,
+    /// It has. From here on the relay sends it keep-alives.
+    Accepted,
+    /// It sent no RTP, and a second re-INVITE is under way. That one is not repeated if it fails.
+    OfferedAgain,
 }
 
 /// The first wait before a phone is tried again, and the longest.
@@ -99,6 +114,24 @@ impl Call {
                 None => self.refresh_later(now, id, tries, None),
             }
         }
+    }
+
+    /// A phone accepted the new media address and sends nothing to it: it gets the offer again, under a new SDP version.
+    pub(super) fn offer_again(&mut self, now: Now, end: EndId) {
+        if !self.is_up() {
+            return;
+        }
+        let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
+        let is_settled = |leg: &Leg| leg.media_move == MediaMove::Accepted && leg.refresh == Refresh::Done;
+        let Some(leg) =
+            legs.find(|leg| leg.media.end == end && leg.stage == Stage::Confirmed && is_settled(leg))
+        else {
+            return;
+        };
+        leg.media.version += 1;
+        (leg.media_move, leg.refresh) =
+            (MediaMove::OfferedAgain, Refresh::Due { at_ms: now.steady_ms, tries: 0 });
+        self.refresh_due(now);
     }
 
     fn is_busy(&mut self, id: LegId) -> bool {
@@ -187,6 +220,11 @@ impl Call {
 
     fn refresh_later(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
         self.leg(id).map(|leg| leg.settle_switchover(None));
+        if let Some(leg) = self.leg(id).filter(|leg| leg.media_move == MediaMove::OfferedAgain) {
+            // Whether the phone is still there is for the media timeout to find out.
+            (leg.media_move, leg.refresh) = (MediaMove::Accepted, Refresh::Done);
+            return;
+        }
         let backoff_ms = AGAIN_MS.saturating_mul(1 << tries.min(8)).min(AGAIN_MAX_MS);
         let wait_ms = after_s.map_or(backoff_ms, |s| s.saturating_mul(1_000).clamp(AGAIN_MS, AGAIN_MAX_MS));
         self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries.saturating_add(1) });
@@ -204,6 +242,9 @@ impl Call {
         leg.ways = ways.into();
         leg.take_way();
         (leg.refresh, leg.may_refuse) = (Refresh::Due { at_ms: now.steady_ms, tries: 0 }, false);
+        if leg.media_move == MediaMove::OfferedAgain {
+            leg.media_move = MediaMove::Accepted;
+        }
         self.give_up_asking(now, id);
         self.refresh_due(now);
     }
@@ -260,6 +301,9 @@ impl Call {
         leg.note_own_codec();
         leg.refresh = Refresh::Done;
         leg.unacknowledged = None;
+        if leg.media_move != MediaMove::None {
+            leg.media_move = MediaMove::Accepted;
+        }
         self.acknowledge(id, None);
         let held = self.peer_of(id).filter(|peer| self.leg(*peer).is_some_and(|leg| leg.ack_due.is_some()));
         match held {
@@ -308,6 +352,12 @@ impl Leg {
         let (number, contact) = (&self.party.number, &self.dialog.remote_target);
         let trunk = self.line.as_deref().map_or("", |line| line.trunk.as_str());
         Phone { number, contact, flow: &self.flow, trunk }
+    }
+
+    /// The payload type of the RTP keep-alives that this leg is sent, if it gets any.
+    pub(super) fn keepalive(&self) -> Option<PayloadType> {
+        let has_moved = matches!(self.media_move, MediaMove::Accepted | MediaMove::OfferedAgain);
+        has_moved.then(|| self.agreed_payload().map(super::media::payload)).flatten()
     }
 
     /// When our next word about the move is due.

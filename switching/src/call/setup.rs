@@ -326,6 +326,7 @@ pub(super) fn leg(
         silent_until_ms: 0,
         asked_ms: 0,
         may_refuse: false,
+        media_move: Default::default(),
         switchover: None,
         unheard: 0,
         dialog,

@@ -22,7 +22,7 @@ use tandem_state::{
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::place::Place;
 use super::program::Running;
-use super::refresh::Way;
+use super::refresh::{MediaMove, Way};
 use super::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
 use super::{Call, Chore, Creation, Heard, Output, Phase, Settings, Telling};
 use crate::identity;
@@ -338,6 +338,7 @@ fn taken(taken: TakenLeg, end: EndId, epoch: u32) -> Leg {
         line,
         stage: Stage::Confirmed,
         opened_cseq: block,
+        media_move: MediaMove::Offered,
         hold: if record.held { Hold::Held } else { Hold::Talking },
         answered: record.answered,
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)

@@ -76,7 +76,7 @@ struct Worker {
     slots: Vec<Option<Live>>,
     free_slots: Vec<usize>,
     by_id: std::collections::HashMap<super::SessionId, usize>,
-    /// Sessions whose plan has nodes.
+    /// Sessions whose plan has nodes or keep-alives.
     speaking: Vec<usize>,
     mixing: Mixing,
     /// The slot that is being worked on, in case it panics.

@@ -120,6 +120,7 @@ impl Bench {
             ["fax", "fails"] => self.input(Input::Told(tandem_callflow::Event::Faxed(false))),
             ["played"] => self.input(Input::Played(self.clip)),
             ["media", "silent"] => self.input(Input::MediaSilent { since_ms: 0 }),
+            ["end", end, "unheard"] => self.input(Input::Unheard(EndId(end.parse().unwrap()))),
             ["end", end, "silent", "for", ms] => {
                 let (end, since_ms) = (EndId(end.parse().unwrap()), ms.parse().unwrap());
                 self.input(Input::EndSilent { end, since_ms });

@@ -54,6 +54,7 @@ enum Act {
     Log(Fate),
     MediaSilent,
     EndSilent(u32),
+    Unheard(u32),
     Figures,
     HangUp(Cause),
     Wait(u64),
@@ -120,6 +121,7 @@ fn act() -> impl Strategy<Value = Act> {
         6 => fate.prop_map(Act::Log),
         1 => Just(Act::MediaSilent),
         2 => (0..2u32).prop_map(Act::EndSilent),
+        2 => (0..2u32).prop_map(Act::Unheard),
         1 => Just(Act::Figures),
         1 => cause.prop_map(Act::HangUp),
         2 => prop::sample::select(vec![1u64, 600, 5_000, 40_000]).prop_map(Act::Wait),
@@ -219,6 +221,9 @@ impl Run {
             }
             Act::Log(fate) => self.answer_oldest(fate),
             Act::MediaSilent => self.bench.input(Input::MediaSilent { since_ms: 1_000 }),
+            Act::Unheard(end) => {
+                self.bench.input(Input::Unheard(EndId(end)));
+            }
             Act::EndSilent(end) => {
                 self.bench.input(Input::EndSilent { end: EndId(end), since_ms: 1_000 });
             }

@@ -93,7 +93,8 @@ fn end(end: &EndPlan) -> String {
         (false, false) => " is silent",
     };
     let what = if end.carries == Carries::Datagrams { " fax" } else { "" };
-    format!("{}={remote}{what}{way}", end.end.0)
+    let keepalive = if end.keepalive.is_some() { " with keep-alives" } else { "" };
+    format!("{}={remote}{what}{way}{keepalive}", end.end.0)
 }
 
 pub(super) fn command(command: &Command) -> String {

@@ -170,7 +170,7 @@ impl Worker {
         live.silence_told = false;
         self.around.report(live);
         self.speaking.retain(|known| *known != slot);
-        self.speaking.extend(live.relay.has_nodes().then_some(slot));
+        self.speaking.extend(live.relay.needs_clock().then_some(slot));
     }
 
     /// A flight of a handshake.

@@ -1,0 +1,188 @@
+//! RTP keep-alives after a takeover (RFC 6263).
+//!
+//! PJSIP and others send RTP to the source of the last packet that they received. If that was a late packet from the
+//! call's previous owner, both parties send there, and a relay that only forwards never sends anything to correct them.
+
+use super::end::End;
+use super::{Forward, Relay};
+use crate::codec::Coding;
+use crate::node::{Event, FRAME};
+use crate::plan::{Carries, EndId, PayloadType};
+
+/// Idle time in both directions before the first keep-alive.
+const IDLE_US: u64 = 60_000;
+/// The same once the previous owner has stopped relaying. Longer, because the parties may be suppressing silence.
+const SETTLED_IDLE_US: u64 = 250_000;
+/// How long after the takeover the previous owner is expected to be sending.
+const SETTLING_US: u64 = 5_000_000;
+/// A party that sends nothing for this long while the call settles is reported.
+const UNHEARD_US: u64 = 2_500_000;
+/// The keep-alives' place among the sources of an outgoing stream.
+const SOURCE: EndId = EndId(u32::MAX - 2);
+
+/// The keep-alive state of one end.
+#[derive(Debug)]
+pub(super) struct Keepalive {
+    payload: PayloadType,
+    since_us: u64,
+    sent: u32,
+    is_reported: bool,
+}
+
+impl Keepalive {
+    /// The state under a new plan. The timers go on from the first plan that asked for keep-alives.
+    pub(super) fn planned(before: Option<Self>, now_us: u64, payload: Option<&PayloadType>) -> Option<Self> {
+        let payload = payload?.clone();
+        Some(match before {
+            Some(before) => Keepalive { payload, ..before },
+            None => Keepalive { payload, since_us: now_us, sent: 0, is_reported: false },
+        })
+    }
+}
+
+impl Relay {
+    /// The next keep-alive that is due, written into `out`, with its length.
+    pub(super) fn keep_alive(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
+        for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
+            if end.has_become_unheard(now_us) {
+                self.events.push_back(Event::Unheard(id));
+            }
+            if let Some((to, len)) = end.keep_alive(now_us, out) {
+                return Some((Forward { end: id, to }, len));
+            }
+        }
+        None
+    }
+}
+
+impl End {
+    /// Time since the party's last RTP packet, and whether the call is still settling.
+    fn silence(&self, now_us: u64, keepalive: &Keepalive) -> (u64, bool) {
+        let silent_us = now_us.saturating_sub(self.rtp_us.unwrap_or(0).max(keepalive.since_us));
+        let is_awaited = self.rtp_us.is_none() && self.may_send();
+        (silent_us, is_awaited || now_us.saturating_sub(keepalive.since_us) < SETTLING_US)
+    }
+
+    /// True at most once.
+    fn has_become_unheard(&mut self, now_us: u64) -> bool {
+        let Some(keepalive) = self.keepalive.as_ref().filter(|state| !state.is_reported) else {
+            return false;
+        };
+        let (silent_us, is_settling) = self.silence(now_us, keepalive);
+        let is_unheard = self.may_send() && is_settling && silent_us >= UNHEARD_US;
+        self.keepalive.iter_mut().for_each(|state| state.is_reported = is_unheard);
+        is_unheard
+    }
+
+    fn keep_alive(&mut self, now_us: u64, out: &mut [u8]) -> Option<(std::net::SocketAddr, usize)> {
+        let keepalive = self.keepalive.as_ref().filter(|_| self.carries == Carries::Sound)?;
+        let (silent_us, is_settling) = self.silence(now_us, keepalive);
+        let unsent_us = self.outgoing.sent_us().map_or(u64::MAX, |sent_us| now_us.saturating_sub(sent_us));
+        if silent_us.min(unsent_us) < if is_settling { IDLE_US } else { SETTLED_IDLE_US } {
+            return None;
+        }
+        let PayloadType { number, codec } = &keepalive.payload;
+        let (number, clock_rate, coding) = (*number, codec.clock_rate, Coding::of(codec));
+        let count = keepalive.sent.wrapping_add(1);
+        self.keepalive.iter_mut().for_each(|state| state.sent = count);
+        // Each is a talk spurt of its own, so its timestamp follows the clock.
+        self.outgoing.source_restarted();
+        self.put_frame(now_us, (SOURCE, count), (number, clock_rate), out, |end, payload| {
+            // For a codec that the switch cannot encode, the payload is empty.
+            Some(coding.map_or(0, |coding| end.encode((number, coding), &[0; FRAME], payload)))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::SocketAddr;
+
+    use super::*;
+    use crate::packet::{self, HEADER_LEN, Header};
+    use crate::plan::{EndPlan, MediaPlan};
+    use crate::stream::StreamSeed;
+
+    const ENDS: [EndId; 2] = [EndId(0), EndId(1)];
+
+    fn phone(end: EndId) -> SocketAddr {
+        SocketAddr::from(([192, 0, 2, 1], 4_000 + u16::try_from(end.0).unwrap()))
+    }
+
+    fn relay(keepalive: Option<PayloadType>) -> Relay {
+        let mut relay = Relay::new(7);
+        let [a, b] = ENDS.map(|end| {
+            relay.add_end(StreamSeed { ssrc: end.0, sequence: 1_000, timestamp: 0 });
+            EndPlan { keepalive: keepalive.clone(), ..EndPlan::symmetric(end, Some(phone(end))) }
+        });
+        relay.apply(0, &MediaPlan::bridge(a, b));
+        relay
+    }
+
+    fn pcma() -> Option<PayloadType> {
+        Some(PayloadType::new(8, "PCMA", 8_000))
+    }
+
+    /// Runs the relay through these milliseconds while the `talking` ends send. Returns the keep-alives.
+    fn run(relay: &mut Relay, ms: std::ops::Range<u32>, talking: &[EndId]) -> Vec<(EndId, Vec<u8>)> {
+        let (mut sent, mut out) = (Vec::new(), [0; 512]);
+        for now_ms in ms.step_by(20) {
+            let now_us = u64::from(now_ms) * 1_000;
+            let sequence = u16::try_from(now_ms / 20).unwrap();
+            let header = Header { marker: false, payload_type: 8, sequence, timestamp: now_ms * 8, ssrc: 5 };
+            for end in talking {
+                let mut bytes = packet::tests::packet(header);
+                let mut fan = relay.handle_rtp(now_us, *end, phone(*end), &bytes);
+                while fan.as_mut().and_then(|fan| relay.forward(fan, &mut bytes)).is_some() {}
+            }
+            while let Some((forward, len)) = relay.speak(now_us, &mut out) {
+                assert_eq!(forward.to, phone(forward.end));
+                sent.push((forward.end, out[..len].to_vec()));
+            }
+        }
+        sent
+    }
+
+    #[test]
+    fn both_parties_are_sent_silence_until_one_is_heard() {
+        let mut relay = relay(pcma());
+        let sent = run(&mut relay, 0..200, &[]);
+        assert_eq!(sent.iter().map(|(end, _)| *end).collect::<Vec<_>>(), ENDS.repeat(3));
+        assert_eq!(sent[0].1[HEADER_LEN..], [0xd5; 160], "20 ms of A-law silence");
+        let [first, second] = [0, 2].map(|at| packet::read(&sent[at].1).unwrap());
+        assert_eq!((second.sequence - first.sequence, second.timestamp - first.timestamp), (1, 480));
+        assert_eq!(run(&mut relay, 200..1_000, &ENDS[..1]), [], "the other party gets the relayed audio");
+    }
+
+    #[test]
+    fn parties_that_go_back_to_the_previous_owner_are_sent_silence_again() {
+        let mut relay = relay(pcma());
+        assert_eq!(run(&mut relay, 0..2_000, &ENDS), []);
+        assert_eq!(run(&mut relay, 2_000..2_060, &[]).len(), 2);
+        assert_eq!(run(&mut relay, 2_060..60_000, &ENDS), []);
+        assert_eq!(run(&mut relay, 60_000..60_200, &[]), [], "a pause in a settled call");
+        assert_eq!(run(&mut relay, 60_200..60_300, &[]).len(), 2);
+    }
+
+    #[test]
+    fn a_party_that_stays_silent_is_reported_once() {
+        let mut relay = relay(pcma());
+        run(&mut relay, 0..2_500, &ENDS[..1]);
+        assert_eq!(relay.poll_event(), None);
+        run(&mut relay, 2_500..9_000, &ENDS[..1]);
+        assert_eq!([relay.poll_event(), relay.poll_event()], [Some(Event::Unheard(ENDS[1])), None]);
+    }
+
+    #[test]
+    fn a_codec_that_the_switch_cannot_encode_gets_an_empty_packet() {
+        let sent = run(&mut relay(Some(PayloadType::new(18, "G729", 8_000))), 0..80, &[]);
+        assert_eq!((sent[0].1.len(), packet::read(&sent[0].1).unwrap().payload_type), (HEADER_LEN, 18));
+    }
+
+    #[test]
+    fn a_call_that_never_changed_its_owner_gets_none() {
+        let mut relay = relay(None);
+        assert!(!relay.needs_clock());
+        assert_eq!(run(&mut relay, 0..5_000, &[]), []);
+    }
+}
