@@ -12,6 +12,7 @@ use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tandem_api::{List, Problem};
+use tandem_transport::redirect::{self, Follow};
 
 use crate::failure::{refused, usage};
 use crate::output::plain;
@@ -55,6 +56,7 @@ impl Client {
             return Err(usage(format!("not an API address: {odd:?}"), todo));
         }
         let http = reqwest::Client::builder().timeout(TIMEOUT).read_timeout(TIMEOUT).connect_timeout(CONNECT);
+        let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
         // A machine without any CA's certificates can still speak plain HTTP.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
         Ok(Client { http: http.no_proxy().build()?, bases, answered: Arc::default(), token })
@@ -248,6 +250,10 @@ async fn judged(response: Response) -> anyhow::Result<Response> {
     let status = response.status();
     if status.is_success() {
         return Ok(response);
+    }
+    if let Some(location) = redirect::location(&response) {
+        let what = format!("the API address answered {status} and redirects to {location}; nothing was done");
+        return Err(refused(what, "give the new address as --api or TANDEM_API"));
     }
     let todo = match status {
         StatusCode::UNAUTHORIZED => "put a valid token into TANDEM_TOKEN or ~/.config/tandem/token",

@@ -1,14 +1,15 @@
 //! E-mails. The log has those that are to be sent, so that they outlive every node; the leader sends them.
 
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_invoice::Document;
 use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, Message};
 use tandem_state::{Command, State, TenantId};
 use tandem_switching::voicemail;
-use tandem_transport::mail::{self, Letter, Relay};
+use tandem_transport::mail::{self, Letter, MailError, Relay};
+use tokio::task::{Id, JoinSet};
 
 use crate::shared::Shared;
 
@@ -19,50 +20,117 @@ const RETRY: Duration = Duration::from_secs(5);
 const RETRY_MAX: Duration = Duration::from_secs(1_800);
 /// Mails that are sent at one time.
 const AT_ONCE: usize = 8;
+/// The time for a mail's first SMTP exchange. Each retry gets twice as much, so a slow server accepts it in the end.
+const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT_MAX: Duration = Duration::from_secs(160);
+/// A relay that timed out is tried last for this long.
+const DEMOTED: Duration = Duration::from_secs(300);
 
-/// How often one was tried in vain, and when it is tried again.
-type Waiting = HashMap<(TenantId, String), (u32, Instant)>;
+/// A mail's tenant and id.
+type Row = (TenantId, String);
+
+struct Failure {
+    tries: u32,
+    retry_at: Instant,
+    why: String,
+}
+
+/// When each relay last timed out.
+#[derive(Clone, Default)]
+struct SilentRelays(Arc<Mutex<HashMap<String, Instant>>>);
+
+impl SilentRelays {
+    fn add(&self, relay: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(relay.to_owned(), Instant::now());
+    }
+
+    fn names(&self) -> Vec<String> {
+        let mut relays = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        relays.retain(|_, since| since.elapsed() < DEMOTED);
+        relays.keys().cloned().collect()
+    }
+}
+
+/// The mails that the leader is sending or will try again. No mail waits for another one's exchange.
+#[derive(Default)]
+struct Outbox {
+    sending: JoinSet<Result<(), String>>,
+    rows: HashMap<Id, Row>,
+    failed: HashMap<Row, Failure>,
+    silent: SilentRelays,
+}
 
 pub(crate) async fn serve(shared: Arc<Shared>) {
-    let mut waiting = Waiting::new();
+    let mut outbox = Outbox::default();
     loop {
-        tokio::time::sleep(LOOK).await;
-        if !shared.cluster.is_leader() {
-            waiting.clear();
-            continue;
+        match tokio::time::timeout(LOOK, outbox.sending.join_next_with_id()).await {
+            Ok(Some(Ok((id, sent)))) => outbox.ended(id, sent),
+            Ok(Some(Err(panic))) => outbox.ended(panic.id(), Err(panic.to_string())),
+            Ok(None) => tokio::time::sleep(LOOK).await,
+            Err(_) => {}
         }
-        let view = shared.cluster.view();
-        waiting.retain(|row, _| view.config.mails.contains_key(row));
-        let now = Instant::now();
-        let is_due = |row: &(TenantId, String)| waiting.get(row).is_none_or(|(_, at)| *at <= now);
-        let due: Vec<_> = view
-            .config
-            .mails
-            .iter()
-            .filter(|(row, _)| is_due(row))
-            .take(AT_ONCE)
-            .map(|(row, _)| row.clone())
-            .collect();
-        let sending: Vec<_> = due
-            .into_iter()
-            .map(|row| {
-                let shared = Arc::clone(&shared);
-                tokio::spawn(async move { (send(&shared, &row).await, row) })
-            })
-            .collect();
-        for one in sending {
-            let Ok((Err(why), row)) = one.await else { continue };
-            let tries = waiting.get(&row).map_or(0, |(tries, _)| *tries);
-            let pause = RETRY.saturating_mul(1 << tries.min(12)).min(RETRY_MAX);
-            metrics::counter!("tandem_mails_refused_total").increment(1);
-            tracing::warn!(tenant = %row.0, message = row.1, why, retry_s = pause.as_secs(), "an e-mail waits");
-            waiting.insert(row, (tries + 1, Instant::now() + pause));
+        let (view, leads) = (shared.cluster.view(), shared.cluster.is_leader());
+        outbox.failed.retain(|row, _| leads && view.config.mails.contains_key(row));
+        shared.cluster.warn(
+            "e-mail",
+            outbox.faults(),
+            "look at the relays under `mail_relays`; no mail is lost",
+        );
+        if leads {
+            outbox.start_due(&shared, &view);
         }
     }
 }
 
-/// Hands one to the first relay that takes it, and has the log forget it. Should that fail it comes again, with the same `Message-ID`.
-async fn send(shared: &Shared, (tenant, id): &(TenantId, String)) -> Result<(), String> {
+impl Outbox {
+    fn start_due(&mut self, shared: &Arc<Shared>, view: &State) {
+        let is_due = |row: &&Row| {
+            self.failed.get(*row).is_none_or(|failure| failure.retry_at <= Instant::now())
+                && !self.rows.values().any(|sending| sending == *row)
+        };
+        let room = AT_ONCE.saturating_sub(self.rows.len());
+        for row in view.config.mails.keys().filter(is_due).take(room).cloned().collect::<Vec<_>>() {
+            let tries = self.failed.get(&row).map_or(0, |failure| failure.tries);
+            let timeout = TIMEOUT.saturating_mul(1 << tries.min(8)).min(TIMEOUT_MAX);
+            let (shared, silent, mail) = (Arc::clone(shared), self.silent.clone(), row.clone());
+            let task = self.sending.spawn(async move { send(&shared, &mail, &silent, timeout).await });
+            self.rows.insert(task.id(), row);
+        }
+    }
+
+    fn ended(&mut self, task: Id, sent: Result<(), String>) {
+        let Some(row) = self.rows.remove(&task) else { return };
+        let tries = self.failed.get(&row).map_or(0, |failure| failure.tries);
+        let pause = RETRY.saturating_mul(1 << tries.min(12)).min(RETRY_MAX);
+        if let Err(why) = &sent {
+            metrics::counter!("tandem_mails_refused_total").increment(1);
+            tracing::warn!(tenant = %row.0, message = row.1, why, retry_s = pause.as_secs(), "an e-mail waits");
+        }
+        // A mail that is done and still in the state, because its attachment is gone, must not be started in a loop.
+        let why = sent.err().unwrap_or_default();
+        self.failed.insert(row, Failure { tries: tries + 1, retry_at: Instant::now() + pause, why });
+    }
+
+    /// For `doctor`.
+    fn faults(&self) -> impl Iterator<Item = String> {
+        let failures = || self.failed.values().filter(|failure| !failure.why.is_empty());
+        let next = failures().min_by_key(|failure| failure.retry_at);
+        let waiting =
+            next.map(|failure| format!("{} waiting for a retry: {}", failures().count(), failure.why));
+        let silent =
+            self.silent.names().into_iter().map(|relay| format!("relay {relay} timed out and is tried last"));
+        waiting.into_iter().chain(silent)
+    }
+}
+
+/// Submits a mail to the first relay that accepts it, and removes it from the state. If that removal fails, the mail is
+/// sent again with the same `Message-ID`.
+async fn send(
+    shared: &Shared,
+    (tenant, id): &Row,
+    silent: &SilentRelays,
+    timeout: Duration,
+) -> Result<(), String> {
     let view = shared.cluster.view();
     let Some(due) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
     let invoice = due.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
@@ -77,15 +145,24 @@ async fn send(shared: &Shared, (tenant, id): &(TenantId, String)) -> Result<(), 
         (None, message) => letter(&view, *tenant, message?, relay, due, &bytes),
     };
     let mut why = "there is no mail relay: name one under `mail_relays`".to_owned();
-    for relay in view.all_of::<MailRelay>(TenantId::PROVIDER) {
+    let (mut relays, demoted) =
+        (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), silent.names());
+    relays.sort_by_key(|relay| demoted.contains(&relay.name));
+    for relay in relays {
         let Some((server, letter)) = server_of(relay).zip(written(relay)) else { continue };
-        match mail::send(&server, letter).await {
+        match mail::send(&server, letter, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
                 return forget(shared, &view, *tenant, id).await;
             }
-            Err(error) => why = format!("{}: {error}", relay.name),
+            Err(error) => {
+                if matches!(error, MailError::TimedOut(_)) {
+                    tracing::warn!(relay = relay.name, %error, "a mail relay is silent: the others are tried first");
+                    silent.add(&relay.name);
+                }
+                why = format!("{}: {error}", relay.name);
+            }
         }
     }
     Err(why)

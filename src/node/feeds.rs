@@ -1,9 +1,11 @@
-//! CDRs on their way to the provider's own servers. The leader sends them in their order; the log knows how far each server is, so the
-//! next leader goes on there. What was taken and not noted comes again: each CDR has its `id`.
+//! HTTP CDR feeds. The leader posts the CDRs in order, and commits each feed's position, from which the next leader
+//! continues. Delivery is at least once: a receiver recognises a repeated CDR by its `id`.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use jiff::tz::TimeZone;
 use ring::hmac;
 use tandem_api::views::CdrView;
@@ -11,6 +13,7 @@ use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
 use tandem_state::{Command, Principal, State, TenantId};
+use tandem_transport::redirect::{self, Follow};
 
 use crate::{classic, commands};
 
@@ -24,48 +27,78 @@ const PATIENCE: Duration = Duration::from_secs(20);
 const RETRY: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(300);
 
-/// How often a server failed, when it is asked again, and why it failed last.
-type Failed = BTreeMap<String, (u32, Instant, String)>;
+/// The delivery state of one feed.
+#[derive(Default)]
+struct Delivery {
+    is_running: bool,
+    failure: Option<Failure>,
+}
 
+struct Failure {
+    times: u32,
+    retry_at: Instant,
+    why: String,
+}
+
+impl Delivery {
+    fn is_due(&self) -> bool {
+        !self.is_running && self.failure.as_ref().is_none_or(|failure| failure.retry_at <= Instant::now())
+    }
+
+    fn ended(&mut self, feed: String, sent: Result<(), String>) {
+        self.is_running = false;
+        let times = self.failure.take().map_or(0, |failure| failure.times);
+        let Err(why) = sent else { return };
+        let pause = RETRY.saturating_mul(1 << times.min(10)).min(RETRY_MAX);
+        tracing::warn!(feed, why, retry_s = pause.as_secs(), "CDRs wait for their server");
+        metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed).increment(1);
+        self.failure = Some(Failure { times: times + 1, retry_at: Instant::now() + pause, why });
+    }
+}
+
+/// Each feed has a request of its own under way, so a slow server delays no other.
 pub(super) async fn serve(cluster: Cluster) {
-    // A machine without any CA's certificates can still speak plain HTTP.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let builder = || reqwest::Client::builder().no_proxy().timeout(PATIENCE);
-    let Ok(http) = builder().build().or_else(|_| builder().tls_certs_only([]).build()) else {
-        return tracing::error!("CDR feeds can't be served: no HTTP client");
-    };
-    let mut failed = Failed::new();
+    let Ok(http) = client() else { return tracing::error!("CDR feeds can't be served: no HTTP client") };
+    let (cluster, http) = (&cluster, &http);
+    let (mut deliveries, mut running) = (BTreeMap::<String, Delivery>::new(), FuturesUnordered::new());
+    let mut looks = tokio::time::interval(LOOK);
     loop {
-        tokio::time::sleep(LOOK).await;
-        let view = cluster.view();
-        let is_posted = |name: &str| {
-            view.find::<CdrFeed>(TenantId::PROVIDER, name).is_some_and(|feed| !feed.is_of_files())
-        };
-        failed.retain(|name, _| cluster.is_leader() && is_posted(name));
-        let faults = failed.iter().map(|(name, (_, _, why))| format!("{name}: {why}"));
-        cluster.warn("CDR feeds", faults, "look at the feed's server; no CDR is lost, they wait for it");
-        if !cluster.is_leader() || view.feeds.is_empty() {
-            continue;
-        }
-        let due = |feed: &&CdrFeed| {
-            !feed.is_of_files() && failed.get(&feed.name).is_none_or(|(_, at, _)| *at <= Instant::now())
-        };
-        let feeds: Vec<CdrFeed> = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(due).cloned().collect();
-        drop(view);
-        let sent = feeds.iter().map(|feed| send(&cluster, &http, feed));
-        let sent: Vec<Result<(), String>> = futures_util::future::join_all(sent).await;
-        for (feed, sent) in feeds.iter().zip(sent) {
-            let Err(why) = sent else {
-                failed.remove(&feed.name);
+        tokio::select! {
+            Some((name, sent)) = running.next() => {
+                deliveries.entry(String::clone(&name)).or_default().ended(name, sent);
                 continue;
-            };
-            let times = failed.get(&feed.name).map_or(0, |(times, ..)| *times);
-            let pause = RETRY.saturating_mul(1 << times.min(10)).min(RETRY_MAX);
-            metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed.name.clone()).increment(1);
-            tracing::warn!(feed = feed.name, why, retry_s = pause.as_secs(), "CDRs wait for their server");
-            failed.insert(feed.name.clone(), (times + 1, Instant::now() + pause, why));
+            }
+            _ = looks.tick() => {}
+        }
+        let feeds = posted_feeds(cluster);
+        deliveries
+            .retain(|name, delivery| delivery.is_running || feeds.iter().any(|feed| feed.name == *name));
+        let faults = deliveries
+            .iter()
+            .filter_map(|(name, one)| Some(format!("{name}: {}", one.failure.as_ref()?.why)));
+        cluster.warn("CDR feeds", faults, "look at the feed's server; no CDR is lost, they wait for it");
+        for feed in feeds {
+            let delivery = deliveries.entry(feed.name.clone()).or_default();
+            if delivery.is_due() {
+                delivery.is_running = true;
+                running.push(async move { (feed.name.clone(), send(cluster, http, &feed).await) });
+            }
         }
     }
+}
+
+fn client() -> reqwest::Result<reqwest::Client> {
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let redirects = || redirect::policy(Follow::SameRequest, |_| true);
+    let builder = || reqwest::Client::builder().no_proxy().timeout(PATIENCE).redirect(redirects());
+    // A machine without any CA's certificates can still speak plain HTTP.
+    builder().build().or_else(|_| builder().tls_certs_only([]).build())
+}
+
+/// The feeds that this node posts to: none unless it leads.
+fn posted_feeds(cluster: &Cluster) -> Vec<CdrFeed> {
+    let (view, leads) = (cluster.view(), cluster.is_leader());
+    view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| leads && !feed.is_of_files()).cloned().collect()
 }
 
 /// Sends all that there are, piece by piece.
@@ -92,6 +125,12 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
             .header("x-tandem-time", time)
             .header("x-tandem-signature", signature);
         let answer = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
+        if let Some(location) = redirect::location(&answer) {
+            return Err(format!(
+                "it answers {} and redirects to {location}: correct the feed's `url`",
+                answer.status()
+            ));
+        }
         if !answer.status().is_success() {
             return Err(format!("it answers {}", answer.status()));
         }

@@ -13,6 +13,7 @@
 pub mod clock;
 pub mod mail;
 pub mod names;
+pub mod redirect;
 pub mod rtp;
 pub mod sip;
 pub mod web;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use lettre::message::header::ContentType;
-use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
+use lettre::address::{Address, Envelope};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Tls, TlsParameters};
-use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
+use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
+use mail_builder::MessageBuilder;
 
 /// A server that takes e-mails.
 #[derive(Debug, Clone)]
@@ -51,61 +51,77 @@ pub struct Letter {
     pub file: (String, &'static str, Vec<u8>),
 }
 
-/// Why it was not taken.
+/// Why a mail was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum MailError {
-    /// It can't be written as an e-mail.
+    /// The letter cannot be written as a message, for example because of a bad address.
     #[error("this is no e-mail: {0}")]
     Letter(String),
-    /// The server can't be reached, or refuses.
+    /// The server cannot be reached, or refuses the mail.
     #[error("{0}")]
     Refused(String),
+    /// The server did not finish the SMTP exchange in time.
+    #[error("the server did not accept the mail within {} s", .0.as_secs())]
+    TimedOut(Duration),
 }
 
-/// A server that does not answer in this time is not there.
-const TIMEOUT: Duration = Duration::from_secs(30);
+/// The slowest upload that the timeout allows for, in bytes per second.
+const SLOWEST_UPLOAD: usize = 64 * 1024;
 
-/// Hands it over. After an error the server may have it all the same.
-pub async fn send(relay: &Relay, letter: Letter) -> Result<(), MailError> {
-    let message = written(letter).map_err(MailError::Letter)?;
-    let refused = |error: lettre::transport::smtp::Error| MailError::Refused(chain(&error));
-    let server = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&relay.host);
-    let parameters = || TlsParameters::new(relay.host.clone()).map_err(refused);
+/// Submits a mail. The whole exchange may take `timeout`, plus the upload time of a large attachment. After an error
+/// the server may have the mail all the same.
+pub async fn send(relay: &Relay, letter: Letter, timeout: Duration) -> Result<(), MailError> {
+    let envelope = envelope(&letter).map_err(MailError::Letter)?;
+    let message = written(letter).map_err(|error| MailError::Letter(error.to_string()))?;
+    let timeout = timeout + Duration::from_secs((message.len() / SLOWEST_UPLOAD) as u64);
+    let client = client(relay).map_err(|error| MailError::Refused(chain(&error)))?;
+    // lettre's own timeout covers only the TCP connect.
+    match tokio::time::timeout(timeout, client.send_raw(&envelope, &message)).await {
+        Ok(sent) => sent.map(drop).map_err(|error| MailError::Refused(chain(&error))),
+        Err(_) => Err(MailError::TimedOut(timeout)),
+    }
+}
+
+fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, lettre::transport::smtp::Error> {
+    // Fails only if the provider is installed already.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let parameters = || TlsParameters::new(relay.host.clone());
     let tls = match relay.tls {
         MailTls::None => Tls::None,
         MailTls::Later => Tls::Required(parameters()?),
         MailTls::AtOnce => Tls::Wrapper(parameters()?),
     };
-    let server = server.port(relay.port).tls(tls).timeout(Some(TIMEOUT));
-    let server = match relay.login.clone() {
-        Some((name, password)) => server.credentials(Credentials::new(name, password)),
-        None => server,
-    };
-    server.build().send(message).await.map(drop).map_err(refused)
+    let client = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&relay.host);
+    let client = client.port(relay.port).tls(tls).timeout(None);
+    Ok(match relay.login.clone() {
+        Some((name, password)) => client.credentials(Credentials::new(name, password)).build(),
+        None => client.build(),
+    })
 }
 
-fn written(letter: Letter) -> Result<Message, String> {
-    let shown = |error: &dyn std::error::Error| error.to_string();
-    let from = letter.from.parse().map_err(|error: lettre::address::AddressError| shown(&error))?;
-    let to = letter.to.parse().map_err(|error: lettre::address::AddressError| shown(&error))?;
-    let (name, kind, bytes) = letter.file;
-    let kind = ContentType::parse(kind).map_err(|error| shown(&error))?;
-    let file = Attachment::new(name).body(bytes, kind);
-    let message = Message::builder()
-        .message_id(Some(letter.id))
-        .from(Mailbox::new(Some(printable(&letter.from_name)), from))
-        .to(Mailbox::new(None, to))
-        .subject(letter.subject);
-    let parts = MultiPart::mixed().singlepart(SinglePart::plain(letter.text)).singlepart(file);
-    message.multipart(parts).map_err(|error| shown(&error))
+fn envelope(letter: &Letter) -> Result<Envelope, String> {
+    let address = |text: &str| text.parse::<Address>().map_err(|error| format!("{text}: {error}"));
+    Envelope::new(Some(address(&letter.from)?), vec![address(&letter.to)?]).map_err(|error| error.to_string())
 }
 
-/// A name with control characters can't be written.
-fn printable(name: &str) -> String {
-    name.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect()
+fn written(letter: Letter) -> std::io::Result<Vec<u8>> {
+    let (name, media_type, bytes) = letter.file;
+    MessageBuilder::new()
+        .message_id(printable(letter.id.trim_matches(['<', '>'])))
+        .from((printable(&letter.from_name), letter.from))
+        .to(letter.to)
+        .subject(printable(&letter.subject))
+        .text_body(letter.text)
+        .attachment(media_type, printable(&name), bytes)
+        .write_to_vec()
 }
 
-/// What went wrong, and why.
+/// Header values carry caller names, which must not contain line breaks.
+fn printable(value: &str) -> String {
+    value.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect()
+}
+
+/// An error with its causes.
 fn chain(error: &dyn std::error::Error) -> String {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
@@ -113,11 +129,13 @@ fn chain(error: &dyn std::error::Error) -> String {
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+    use tokio::net::TcpListener;
+
     use super::*;
 
-    #[test]
-    fn a_caller_can_name_himself_as_he_likes_and_adds_no_header() {
-        let letter = Letter {
+    fn letter() -> Letter {
+        Letter {
             id: "<1@acme.example>".into(),
             from: "voicemail@provider.example".into(),
             from_name: "Eve\r\nBcc: all@acme.example".into(),
@@ -125,9 +143,40 @@ mod tests {
             subject: "Message from Eve\r\nBcc: all@acme.example".into(),
             text: "Hello".into(),
             file: ("message.wav".into(), "audio/wav", vec![0; 10]),
-        };
-        let written = String::from_utf8(super::written(letter).unwrap().formatted()).unwrap();
+        }
+    }
+
+    #[test]
+    fn a_caller_name_cannot_add_a_header() {
+        let written = String::from_utf8(written(letter()).unwrap()).unwrap();
         assert!(!written.contains("\r\nBcc:"), "{written}");
         assert!(written.contains("Message-ID: <1@acme.example>\r\n"), "{written}");
+    }
+
+    /// Sends these replies, the first as the greeting and each other after a command, and then stays silent.
+    async fn server_that_stalls_after(replies: &'static [&'static str]) -> u16 {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        tokio::spawn(async move {
+            let mut stream = BufReader::new(listener.accept().await.unwrap().0);
+            for reply in replies {
+                stream.write_all(format!("{reply}\r\n").as_bytes()).await.unwrap();
+                stream.read_line(&mut String::new()).await.unwrap();
+            }
+            std::future::pending::<()>().await;
+        });
+        port
+    }
+
+    #[tokio::test]
+    async fn a_server_that_falls_silent_at_any_step_times_out() {
+        const REPLIES: [&str; 5] = ["220 ready", "250 hello", "250 sender", "250 recipient", "354 go on"];
+        let plain = (0..=REPLIES.len()).map(|step| (step, MailTls::None));
+        for (step, tls) in plain.chain([(0, MailTls::AtOnce)]) {
+            let port = server_that_stalls_after(REPLIES.get(..step).unwrap()).await;
+            let relay = Relay { host: "127.0.0.1".into(), port, tls, login: None };
+            let sent = send(&relay, letter(), Duration::from_millis(200)).await;
+            assert!(matches!(sent, Err(MailError::TimedOut(_))), "after {step} replies: {sent:?}");
+        }
     }
 }

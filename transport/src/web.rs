@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
-use reqwest::redirect::Policy;
 use reqwest::{Client, Method, RequestBuilder, Url};
 use serde_json::Value;
+
+use crate::redirect::{self, Follow};
 
 /// Whether an address inside may be reached all the same.
 pub type MayReach = dyn Fn(IpAddr) -> bool + Send + Sync;
@@ -16,7 +17,8 @@ pub type MayReach = dyn Fn(IpAddr) -> bool + Send + Sync;
 /// Asks servers.
 #[derive(Clone)]
 pub struct Web {
-    client: Client,
+    poster: Client,
+    reader: Client,
     guard: Guard,
 }
 
@@ -49,18 +51,12 @@ impl Web {
         // Where it is there already, it is the same.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let guard = Guard(may_reach);
-        let builder = || {
-            let resolver = Arc::new(guard.clone());
-            Client::builder().no_proxy().redirect(Policy::none()).dns_resolver(resolver)
-        };
-        // A machine without any CA's certificates can still speak plain HTTP.
-        let client = builder().build().or_else(|_| builder().tls_certs_only([]).build());
-        Ok(Web { client: client.map_err(|error| silent(&error))?, guard })
+        Ok(Web { poster: client(&guard, Follow::SameRequest)?, reader: client(&guard, Follow::All)?, guard })
     }
 
     /// Posts JSON, and gives the JSON that is answered within this time.
     pub async fn post(&self, url: &str, body: &Value, within: Duration) -> Result<Value, WebError> {
-        let asked = self.client.post(self.allowed(url)?).json(body).timeout(within);
+        let asked = self.poster.post(self.allowed(url)?).json(body).timeout(within);
         serde_json::from_slice(&read(asked, ANSWER_MAX).await?).map_err(|_| WebError::Answer)
     }
 
@@ -74,7 +70,7 @@ impl Web {
     ) -> Result<String, WebError> {
         let method = if query.is_some() { "REPORT" } else { "GET" };
         let method = Method::from_bytes(method.as_bytes()).map_err(|_| WebError::Url)?;
-        let mut asked = self.client.request(method, self.allowed(url)?).timeout(within);
+        let mut asked = self.reader.request(method, self.allowed(url)?).timeout(within);
         if let Some((user, password)) = auth {
             asked = asked.basic_auth(user, Some(password));
         }
@@ -87,13 +83,21 @@ impl Web {
         String::from_utf8(read(asked, CALENDAR_MAX).await?).map_err(|_| WebError::Answer)
     }
 
-    /// The resolver is asked for names alone.
     fn allowed(&self, url: &str) -> Result<Url, WebError> {
-        let url = Url::parse(url).map_err(|_| WebError::Url)?;
-        let host = url.host_str().ok_or(WebError::Url)?.trim_matches(['[', ']']);
-        let is_inside = host.parse::<IpAddr>().is_ok_and(|address| !self.guard.allows(address));
-        if is_inside { Err(WebError::Inside) } else { Ok(url) }
+        let url = Url::parse(url).ok().filter(Url::has_host).ok_or(WebError::Url)?;
+        if self.guard.allows_url(&url) { Ok(url) } else { Err(WebError::Inside) }
     }
+}
+
+/// Each hop of a redirect passes the same checks as the first URL.
+fn client(guard: &Guard, follow: Follow) -> Result<Client, WebError> {
+    let builder = || {
+        let hops = guard.clone();
+        let policy = redirect::policy(follow, move |url| hops.allows_url(url));
+        Client::builder().no_proxy().redirect(policy).dns_resolver(Arc::new(guard.clone()))
+    };
+    // A machine without any CA's certificates can still speak plain HTTP.
+    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| silent(&error))
 }
 
 async fn read(asked: RequestBuilder, longest: usize) -> Result<Vec<u8>, WebError> {
@@ -135,6 +139,12 @@ impl Guard {
     fn allows(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         is_public(address) || self.0(address)
+    }
+
+    /// Checks an IP literal. Names are checked when they are resolved.
+    fn allows_url(&self, url: &Url) -> bool {
+        let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
+        host.parse().ok().is_none_or(|address| self.allows(address))
     }
 }
 
@@ -245,5 +255,50 @@ mod tests {
             assert!(matches!(asked, Err(WebError::Inside)), "{host}: {asked:?}");
         }
         assert!(listener.accept().is_err(), "nobody has come");
+    }
+
+    /// Redirects `/STATUS/URL` to that URL with that status. Answers any other path with the method, as JSON.
+    fn redirecting_server(host: &str) -> String {
+        use std::io::{Read, Write};
+        let listener = std::net::TcpListener::bind((host, 0)).unwrap();
+        let base = format!("http://{}", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().map_while(Result::ok) {
+                let mut request = [0; 4096];
+                let length = stream.read(&mut request).unwrap();
+                let request = String::from_utf8_lossy(request.get(..length).unwrap());
+                let mut words = request.split(' ');
+                let (method, path) = (words.next().unwrap(), words.next().unwrap());
+                let (status, to) = path.trim_start_matches('/').split_once('/').unwrap_or(("200", ""));
+                let head =
+                    format!("HTTP/1.1 {status} So\r\nLocation: {to}\r\nContent-Length: {}", method.len() + 2);
+                write!(stream, "{head}\r\nConnection: close\r\n\r\n\"{method}\"").unwrap();
+                let _ = stream.read(&mut [0; 4096]);
+            }
+        });
+        base
+    }
+
+    const WITHIN: Duration = Duration::from_secs(10);
+
+    #[tokio::test]
+    async fn a_redirect_never_turns_a_post_into_a_get_and_a_calendar_follows_any() {
+        let (web, base) = (Web::new(Arc::new(|_| true)).unwrap(), redirecting_server("127.0.0.1"));
+        for status in [301, 302, 303, 307, 308] {
+            let url = format!("{base}/{status}/{base}/end");
+            match web.post(&url, &Value::Null, WITHIN).await {
+                Ok(method) => assert!(method == "POST" && status >= 307, "{status}: {method}"),
+                Err(error) => assert!(matches!(error, WebError::Status(301..=303)), "{status}: {error}"),
+            }
+            assert_eq!(web.calendar(&url, None, None, WITHIN).await.unwrap(), "\"GET\"");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_redirect_to_an_internal_address_is_not_followed() {
+        let web = Web::new(Arc::new(|address| address == Ipv4Addr::LOCALHOST)).unwrap();
+        let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.2"));
+        assert!(matches!(web.post(&url, &Value::Null, WITHIN).await, Err(WebError::Status(307))));
+        assert!(matches!(web.calendar(&url, None, None, WITHIN).await, Err(WebError::Status(307))));
     }
 }
