@@ -58,7 +58,7 @@ pub(crate) async fn follow(shared: &Shared) {
 }
 
 /// Whether the kernel lets a socket have it.
-fn is_here(address: IpAddr) -> bool {
+pub(crate) fn is_here(address: IpAddr) -> bool {
     UdpSocket::bind(SocketAddr::new(address, 0)).is_ok()
 }
 

@@ -29,7 +29,7 @@ use tandem_transport::rtp::{Engine, Session};
 use tandem_transport::sip::{Path, SendError, SipTransport, Transport};
 use tokio::sync::Semaphore;
 
-use crate::addresses::Service;
+use crate::addresses::{self, Service};
 use crate::calls::Adrift;
 use crate::dialogs::Dialogs;
 use crate::endpoints::Endpoints;
@@ -61,6 +61,8 @@ pub(crate) struct Shared {
     pub(crate) node: NodeId,
     /// The same, for routing.
     pub(crate) here: Here,
+    /// The same without the service addresses.
+    here_unserved: Here,
     /// To be asked before this node acts.
     pub(crate) lease: Lease,
     pub(crate) transport: SipTransport,
@@ -121,6 +123,10 @@ impl Shared {
         Shared {
             node: parts.cluster.node_id(),
             here: Here { node: parts.cluster.node_id(), udp: known_as(&parts) },
+            here_unserved: Here {
+                node: parts.cluster.node_id(),
+                udp: parts.transport.locals(Transport::Udp).to_vec(),
+            },
             lease: parts.cluster.lease(),
             cluster: parts.cluster,
             transport: parts.transport,
@@ -174,7 +180,11 @@ impl Shared {
 
     /// What those know who decide for this node, by this view of the log.
     pub(crate) fn known<'a>(&'a self, view: &'a State) -> Known<'a> {
-        Known { now: self.now(), view, here: &self.here, lease: self.lease(), around: self }
+        let lease = self.lease();
+        // Without a lease no other node sends for this one: an emergency call leaves from an address that is here.
+        let is_served = lease.holds || self.service.own.iter().all(|address| addresses::is_here(*address));
+        let here = if is_served { &self.here } else { &self.here_unserved };
+        Known { now: self.now(), view, here, lease, around: self }
     }
 
     /// Decides by what the node knows now.

@@ -14,6 +14,7 @@ use std::os::unix::net::UnixDatagram;
 use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
 use std::process::ExitStatus;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -27,6 +28,7 @@ use addresses::{Addresses, Held};
 mod addresses;
 mod announce;
 mod interface;
+mod probe;
 
 use super::logs;
 use super::signals::Signals;
@@ -130,8 +132,9 @@ pub(super) fn be_guarded(by: u32) -> anyhow::Result<()> {
 }
 
 /// What the worker tells its guard.
+#[derive(Clone)]
 pub(super) struct ToGuard {
-    guard: UnixDatagram,
+    guard: Arc<UnixDatagram>,
     cluster: Cluster,
     left: Option<Testament>,
 }
@@ -141,7 +144,7 @@ impl ToGuard {
         let guard = UnixDatagram::from(io::stdin().as_fd().try_clone_to_owned()?);
         // A guard that stands still holds nobody up.
         guard.set_nonblocking(true)?;
-        Ok(ToGuard { guard, cluster, left: None })
+        Ok(ToGuard { guard: Arc::new(guard), cluster, left: None })
     }
 
     /// Leaves with the guard what it needs for a notice, and says which addresses it shall have on the interface, until these are no
@@ -154,7 +157,11 @@ impl ToGuard {
             }
             let addresses = wanted.borrow_and_update().clone();
             let for_ms = u64::try_from(self.cluster.lease().remaining().as_millis()).unwrap_or(0);
-            let held = serde_json::to_vec(&Held { addresses, for_ms }).unwrap_or_default();
+            let (view, node) = (self.cluster.view(), self.cluster.node_id());
+            let immovable =
+                addresses.iter().copied().filter(|at| !view.can_address_move(*at, node)).collect();
+            drop(view);
+            let held = serde_json::to_vec(&Held { addresses, for_ms, immovable }).unwrap_or_default();
             self.say(HELD, &held);
             tokio::select! {
                 changed = wanted.changed() => if changed.is_err() { return },

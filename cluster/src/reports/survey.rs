@@ -109,7 +109,7 @@ impl Node {
                 .map(|pong| pong.joining(led.last)),
             refused: pong.as_ref().and_then(|pong| pong.refused.clone()),
             drain_reason: view.nodes.get(&id).map_or_else(String::new, |record| record.drain_reason.clone()),
-            addresses: held_by(view, id),
+            addresses: held_by(view, id, pong.as_ref(), lease_ms),
             index_rebuild_percent: pong.as_ref().and_then(|pong| pong.index_percent),
             storage: pong.as_ref().map_or(StorageState::Unknown, |pong| pong.storage),
             storage_error: pong.as_ref().and_then(|pong| pong.storage_error.clone()),
@@ -248,10 +248,11 @@ impl Survives {
     }
 }
 
-/// The service addresses of a node that holds a lease.
-fn held_by(view: &State, id: NodeId) -> Vec<std::net::IpAddr> {
-    let held = view.addresses.iter().filter(|(_, known)| known.holder == id && !view.is_down(id));
-    held.map(|(address, _)| *address).collect()
+/// The service addresses that a node has: by its own account, or by the Raft log while it holds a lease.
+fn held_by(view: &State, id: NodeId, pong: Option<&Pong>, lease_ms: u64) -> Vec<std::net::IpAddr> {
+    let held = view.addresses.iter().filter(|(_, known)| known.holder == id).map(|(address, _)| *address);
+    held.filter(|address| pong.map_or(lease_ms > 0, |pong| !pong.missing_addresses.contains(address)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -275,6 +276,7 @@ mod tests {
             refused: None,
             lease_ms: None,
             is_slowing: false,
+            missing_addresses: Vec::new(),
         })
     }
 

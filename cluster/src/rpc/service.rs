@@ -65,6 +65,9 @@ pub(crate) struct Pong {
     /// Its last flush was slow, though `storage` may not say so yet.
     #[n(15)]
     pub(crate) is_slowing: bool,
+    /// Service addresses that the Raft log gives it, and that are on none of its interfaces.
+    #[n(16)]
+    pub(crate) missing_addresses: Vec<IpAddr>,
 }
 
 impl Pong {
@@ -286,7 +289,16 @@ impl Node {
             refused: self.shared.refused(),
             lease_ms: self.shared.leases.remaining_ms(self.id()),
             is_slowing: self.health.is_slowing(),
+            missing_addresses: self.missing_addresses(),
         }
+    }
+
+    fn missing_addresses(&self) -> Vec<IpAddr> {
+        let view = self.shared.view.load();
+        let held = view.addresses.iter().filter(|(_, known)| known.holder == self.id());
+        held.map(|(address, _)| *address)
+            .filter(|address| std::net::UdpSocket::bind((*address, 0)).is_err())
+            .collect()
     }
 
     /// The state's hash at a position at which it was kept.

@@ -1,5 +1,9 @@
-//! The service addresses of this machine. The worker says which it holds, and until when it may; whoever notices first that this is over
-//! takes them away: the worker, this guard when the worker dies or falls silent, or the kernel when nobody is left.
+//! The service addresses on this machine. The worker reports which addresses the Raft log gives it, and how long its
+//! lease lasts. The guard removes them when the worker dies or falls silent, and the kernel does when the guard is gone.
+//!
+//! Without a lease, another node of the site may have taken an address over. But the last node of a cluster must stay
+//! reachable for emergency calls. So it keeps an address that no other node could take, and takes back any other while
+//! [probes](super::probe) find it unused.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,6 +18,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
 
 use super::interface::Interface;
+use super::probe::Probes;
 use crate::config::{Mover, Service};
 
 /// What the worker says, again and again.
@@ -23,6 +28,9 @@ pub(super) struct Held {
     pub(super) addresses: Vec<IpAddr>,
     /// For so long from now: what is left of its lease.
     pub(super) for_ms: u64,
+    /// Those of them that no other node could take over.
+    #[serde(default)]
+    pub(super) immovable: Vec<IpAddr>,
 }
 
 /// See the module.
@@ -30,7 +38,10 @@ pub(super) struct Held {
 pub(super) struct Addresses {
     mover: Option<Moves>,
     here: BTreeMap<IpAddr, Since>,
-    until: Option<Instant>,
+    /// The worker's last report, and when it came.
+    held: Option<(Held, Instant)>,
+    /// Runs while the worker has no lease.
+    probes: Option<Probes>,
 }
 
 /// How addresses come to this machine and leave it.
@@ -58,6 +69,8 @@ const ANNOUNCE_FOR: Duration = Duration::from_secs(2);
 const ANNOUNCE: Duration = Duration::from_millis(200);
 /// How often is looked what is due.
 const LOOK: Duration = Duration::from_millis(100);
+/// A worker that has not reported for this long is frozen, and holds nothing beyond its lease.
+const WORKER_SILENT: Duration = Duration::from_secs(1);
 /// An operator's command gets so long.
 const COMMAND: Duration = Duration::from_secs(10);
 
@@ -84,25 +97,45 @@ impl Addresses {
         }
     }
 
-    /// Does as the worker says.
+    /// Takes a report of the worker.
     pub(super) async fn follow(&mut self, held: Held) {
-        self.until = Some(Instant::now() + Duration::from_millis(held.for_ms));
-        let gone = self.here.keys().copied().filter(|address| !held.addresses.contains(address));
+        let movable = held.addresses.iter().copied().filter(|address| !held.immovable.contains(address));
+        let in_doubt: Vec<IpAddr> = movable.filter(|_| held.for_ms == 0).collect();
+        self.probes = match (self.probes.take(), &self.mover) {
+            (Some(probes), _) if probes.are_for(&in_doubt) => Some(probes),
+            (_, Some(Moves::Interface(interface))) if !in_doubt.is_empty() => Some(interface.probe(in_doubt)),
+            _ => None,
+        };
+        self.held = Some((held, Instant::now()));
+        self.settle().await;
+    }
+
+    /// The addresses that this machine may have now.
+    fn allowed(&self) -> Vec<IpAddr> {
+        let Some((held, reported)) = &self.held else { return Vec::new() };
+        let has_lease = reported.elapsed() < Duration::from_millis(held.for_ms);
+        let is_unused =
+            |address: &IpAddr| self.probes.as_ref().is_some_and(|probes| probes.is_unused(*address));
+        let is_safe = |address: &IpAddr| held.immovable.contains(address) || is_unused(address);
+        let is_allowed =
+            |address: &IpAddr| has_lease || (reported.elapsed() < WORKER_SILENT && is_safe(address));
+        held.addresses.iter().copied().filter(is_allowed).collect()
+    }
+
+    async fn settle(&mut self) {
+        let allowed = self.allowed();
+        let gone = self.here.keys().copied().filter(|address| !allowed.contains(address));
         for address in gone.collect::<Vec<_>>() {
             self.leave(address).await;
         }
-        if held.for_ms > 0 {
-            for address in held.addresses {
-                self.take(address).await;
-            }
+        for address in allowed {
+            self.take(address).await;
         }
     }
 
     /// Prolongs and announces what is here, while the worker may hold it.
     pub(super) async fn tend(&mut self) {
-        if self.until.is_none_or(|until| until <= Instant::now()) {
-            return self.leave_all().await;
-        }
+        self.settle().await;
         let Some(Moves::Interface(interface)) = &self.mover else { return };
         for (address, since) in &mut self.here {
             if since.prolonged.elapsed() >= PROLONG {
@@ -167,7 +200,7 @@ impl Addresses {
 
 fn told(what: &str, address: IpAddr, done: io::Result<()>) {
     if let Err(error) = done {
-        tracing::error!(%address, %error, "a service address can't be {what}: deploy/README.md says what the node needs");
+        tracing::error!(%address, %error, "a service address can't be {what}: docs/guide/install.md says what the node needs");
     }
 }
 

@@ -6,13 +6,13 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use pnet_datalink::{Channel, Config, NetworkInterface, channel};
 
-type Mac = [u8; 6];
+pub(super) type Mac = [u8; 6];
 
 const EVERYBODY: Mac = [0xff; 6];
 /// All nodes on the link, and how that is written on an Ethernet.
 const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const ALL_NODES_MAC: Mac = [0x33, 0x33, 0, 0, 0, 1];
-const ICMPV6: u8 = 58;
+pub(super) const ICMPV6: u8 = 58;
 
 /// Sends one announcement.
 pub(super) fn announce(on: &NetworkInterface, address: IpAddr) -> io::Result<()> {
@@ -33,29 +33,33 @@ fn ethernet(to: Mac, from: Mac, kind: u16) -> Vec<u8> {
     [&to[..], &from, &kind.to_be_bytes()].concat()
 }
 
-/// Who asks and who is asked for are the same.
+/// A gratuitous ARP request: sender and target are the same.
 fn arp(mac: Mac, address: Ipv4Addr) -> Vec<u8> {
+    arp_request(mac, address, address)
+}
+
+pub(super) fn arp_request(mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
     let mut frame = ethernet(EVERYBODY, mac, 0x0806);
     // Ethernet, IPv4, their lengths, a request.
     frame.extend([0, 1, 8, 0, 6, 4, 0, 1]);
-    frame.extend([&mac[..], &address.octets(), &[0; 6], &address.octets()].concat());
+    frame.extend([&mac[..], &sender.octets(), &[0; 6], &target.octets()].concat());
     frame
 }
 
 fn advertisement(mac: Mac, address: Ipv6Addr) -> Vec<u8> {
     // Type 136, the override flag, the address, and as an option its link-layer address.
-    let mut message = vec![136, 0, 0, 0, 0x20, 0, 0, 0];
-    message.extend(address.octets());
-    message.extend([2, 1]);
-    message.extend(mac);
+    let message = [&[136, 0, 0, 0, 0x20, 0, 0, 0][..], &address.octets(), &[2, 1], &mac].concat();
+    icmpv6((mac, address), (ALL_NODES_MAC, ALL_NODES), message)
+}
+
+/// The frame of an ICMPv6 message, with the checksum filled in.
+pub(super) fn icmpv6(from: (Mac, Ipv6Addr), to: (Mac, Ipv6Addr), mut message: Vec<u8>) -> Vec<u8> {
     let length = u8::try_from(message.len()).unwrap_or(0);
-    let pseudo = [&address.octets()[..], &ALL_NODES.octets(), &[0, 0, 0, length, 0, 0, 0, ICMPV6]].concat();
-    let sum = checksum(pseudo.iter().chain(&message));
+    let addresses = [from.1.octets(), to.1.octets()].concat();
+    let sum = checksum(addresses.iter().chain(&[0, 0, 0, length, 0, 0, 0, ICMPV6]).chain(&message));
     message.splice(2..4, sum.to_be_bytes());
-    let mut frame = ethernet(ALL_NODES_MAC, mac, 0x86dd);
-    frame.extend([0x60, 0, 0, 0, 0, length, ICMPV6, 255]);
-    frame.extend([&address.octets()[..], &ALL_NODES.octets(), &message].concat());
-    frame
+    [&ethernet(to.0, from.0, 0x86dd)[..], &[0x60, 0, 0, 0, 0, length, ICMPV6, 255], &addresses, &message]
+        .concat()
 }
 
 /// Of an even number of octets (RFC 1071).

@@ -8,6 +8,7 @@ use rtnetlink::packet_route::address::{AddressAttribute, AddressFlags, CacheInfo
 use rtnetlink::{Handle, new_connection};
 
 use super::announce::announce;
+use super::probe::Probes;
 
 /// How long the kernel leaves an address without a word; it looks once a second.
 const LIFE_S: u32 = 2;
@@ -57,6 +58,11 @@ impl Interface {
             request.message_mut().clone()
         };
         self.kernel.address().del(message).execute().await.map_err(io::Error::other)
+    }
+
+    /// Starts to probe for other users of these addresses.
+    pub(super) fn probe(&self, addresses: Vec<IpAddr>) -> Probes {
+        Probes::start(self.name.clone(), addresses)
     }
 
     /// Tells the neighbours that it is here.

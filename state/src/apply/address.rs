@@ -120,6 +120,13 @@ impl State {
         heirs.min_by_key(order).map(|record| record.id)
     }
 
+    /// Whether any other node could be given this address, were `holder` lost. If none could, `holder` may keep the
+    /// address without a lease.
+    pub fn can_address_move(&self, address: IpAddr, holder: NodeId) -> bool {
+        let Some(home) = self.addresses.get(&address).map(|known| known.home) else { return false };
+        self.addresses.values().any(|other| other.home != holder && self.share_a_site(other.home, home))
+    }
+
     fn share_a_site(&self, one: NodeId, other: NodeId) -> bool {
         let site = |node: NodeId| self.nodes.get(&node).map(|record| record.site.as_str());
         site(one) == site(other)
@@ -257,6 +264,16 @@ mod tests {
         state.nodes.get_mut(&NodeId(2)).unwrap().site = "west".into();
         let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert_eq!((moves(&ended), holders(&state)), (vec![], vec![1, 2]));
+    }
+
+    #[test]
+    fn an_address_can_move_only_where_its_site_has_another_node_with_a_service_address() {
+        let mut state = serving();
+        assert!(state.can_address_move(ip(OWN[0]), NodeId(1)));
+        run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
+        assert!(state.can_address_move(ip(OWN[0]), NodeId(2)), "its home may come back");
+        state.nodes.get_mut(&NodeId(2)).unwrap().site = "west".into();
+        assert!(!state.can_address_move(ip(OWN[1]), NodeId(2)));
     }
 
     #[test]

@@ -140,8 +140,15 @@ fn outlives_its_node(state: &State, flow: &Flow) -> bool {
 /// `host:port` under which the far end of `flow` knows its node.
 pub fn sent_by(state: &State, flow: &Flow) -> String {
     let port = flow.local.port();
+    // A peer of the node's own address is not sent to its service address, which may be gone without a quorum.
+    let is_bypassed = |host: &str| {
+        let is_service = |address| state.addresses.contains_key(&address);
+        !flow.is_connection() && !is_service(flow.local.ip()) && host.parse().is_ok_and(is_service)
+    };
     match state.nodes.get(&flow.node) {
-        Some(node) if !node.sip_advertise.is_empty() => host_port(&node.sip_advertise, port),
+        Some(node) if !node.sip_advertise.is_empty() && !is_bypassed(&node.sip_advertise) => {
+            host_port(&node.sip_advertise, port)
+        }
         _ => flow.local.to_string(),
     }
 }
