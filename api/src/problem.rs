@@ -196,6 +196,10 @@ impl From<Refusal> for Problem {
             | Refusal::NoBinding
             | Refusal::NoCall => Problem::not_found(text),
             Refusal::Invalid { field, why } => Problem::invalid(field, why),
+            Refusal::NotInForce { needs, current } => Problem::conflict(format!(
+                "nothing was changed: this request needs state machine version {needs}, and version {current} is \
+                 active until every node is upgraded; finish the upgrade, then try again"
+            )),
             Refusal::KeyReused => Problem::key_reused(),
             Refusal::OutcomeForgotten
             | Refusal::StaleIncarnation
@@ -203,7 +207,6 @@ impl From<Refusal> for Problem {
             | Refusal::StaleCallEpoch { .. }
             | Refusal::StaleRevision { .. }
             | Refusal::OutOfOrder
-            | Refusal::NotInForce { .. }
             | Refusal::Exists(_)
             | Refusal::Taken { .. }
             | Refusal::LimitReached { .. }

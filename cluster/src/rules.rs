@@ -2,7 +2,7 @@
 
 use tandem_record::{Record, Rules, Unreadable, decode, decode_skipping};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_state::{Command, Refusal};
+use tandem_state::{Command, Principal, Refusal};
 
 /// Reads what is stored and applied: what a later release added is an error.
 pub(crate) fn read_stored<T: Record>(bytes: &[u8]) -> Result<T, Unreadable> {
@@ -23,6 +23,24 @@ pub(crate) fn follow(command: &mut Command, in_force: u16) -> Result<(), Refusal
     }
     let refused = |Rules(needs)| Refusal::NotInForce { needs, current: in_force };
     command.follow(Rules(in_force)).map_err(refused)
+}
+
+/// The state machine version that a request needs if it is to lose no field, where that is above the active one.
+///
+/// This covers all that a user asks for. A node's own records of calls and registrations do without newer fields
+/// instead, and so does a drain's reason: an upgrade must be able to drain a node.
+pub(crate) fn needed_by(principal: &Principal, command: &Command, in_force: u16) -> Option<u16> {
+    let is_request = match command {
+        Command::Configure { .. } => true,
+        Command::Drain { .. } => false,
+        _ => !matches!(principal, Principal::Node(_)),
+    };
+    let is_whole = |version: &u16| {
+        let mut known = command.clone();
+        known.follow(Rules(*version)).is_ok() && known == *command
+    };
+    let needed = || (in_force..NEWEST_APPLY_VERSION).find(is_whole).unwrap_or(NEWEST_APPLY_VERSION);
+    is_request.then(needed).filter(|needed| *needed > in_force)
 }
 
 /// Those of this release.

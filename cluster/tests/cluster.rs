@@ -491,3 +491,23 @@ async fn without_a_quorum_a_node_stops_believing_in_its_lease_and_has_it_back_wi
     assert_eq!(world.node(0).node_epoch().0, 1, "it was never declared down");
     world.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_change_right_after_the_first_start_waits_for_the_version_that_its_fields_need() {
+    use tandem_state::config::{ConfigChange, Digests, Extension};
+    let data = tempfile::tempdir().unwrap();
+    tandem_cluster::init(&data.path().join("data")).unwrap();
+    let config = tandem_cluster::NodeConfig::test("n1", data.path().join("data"));
+    let node = tandem_cluster::Cluster::start(config).await.unwrap();
+    let tandem_state::Command::Configure { mut changes } = tenant("early") else { panic!("a change") };
+    let secret = Digests { md5: "0".repeat(32), sha256: String::new() };
+    let extension = Extension { number: "101".into(), secret, calls: Some(3), ..Extension::default() };
+    changes.push(ConfigChange::put("early", extension));
+
+    let command = tandem_state::Command::Configure { changes };
+    let committed = node.propose(Principal::Token("operator".into()), None, command).await.unwrap();
+    assert!(committed.outcome.is_ok(), "{:?}", committed.outcome);
+    let view = node.view();
+    assert_eq!(view.config.extensions.values().map(|one| one.calls).collect::<Vec<_>>(), [Some(3)]);
+    node.shutdown().await;
+}

@@ -31,6 +31,10 @@ pub(super) async fn drain(
         let status: StatusView = client.get("/v1/cluster", &[]).await?;
         let left = status.nodes.iter().find(|node| node.name == emptied.node).map_or(0, |node| node.calls);
         if left == 0 {
+            let has_no_reason = |node: &MemberView| node.name == emptied.node && node.drain_reason.is_empty();
+            if !reason.trim().is_empty() && status.nodes.iter().any(has_no_reason) {
+                progress("the reason was not stored: a node of an older release could not read it");
+            }
             if !status.nodes.iter().any(takes_work) {
                 progress(
                     "no node takes calls and registrations now; one that is not to be stopped: `tandem node undrain NAME`",

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tandem_record::encode;
 use tandem_state::command::IdempotencyKey;
-use tandem_state::{Command, NodeId, Principal, Proposal};
+use tandem_state::{Command, NodeId, Principal, Proposal, Refusal};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
@@ -21,6 +21,9 @@ use crate::rules::{self, read_message};
 const GROUP_MAX: usize = 512;
 /// How long proposals that nobody waits for linger.
 const LINGER: Duration = Duration::from_millis(30);
+/// How long a request waits for a state machine version to become active.
+const VERSION_WAIT: Duration = Duration::from_secs(4);
+const VERSION_POLL: Duration = Duration::from_millis(20);
 /// Longest command.
 const COMMAND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
@@ -67,8 +70,9 @@ impl Node {
         idempotency: Option<IdempotencyKey>,
         mut command: Command,
     ) -> Result<Committed, ProposeError> {
+        let is_active = self.await_version(&principal, &command).await;
         let view = self.shared.view.load();
-        if let Err(refusal) = rules::follow(&mut command, view.apply_version) {
+        if let Err(refusal) = is_active.and_then(|()| rules::follow(&mut command, view.apply_version)) {
             return Ok(Committed { position: view.position, outcome: Err(refusal) });
         }
         drop(view);
@@ -102,6 +106,22 @@ impl Node {
             }
             _ = stop.wait_for(|stop| *stop) => Err(ProposeError::Stopped),
         }
+    }
+
+    /// Waits for the state machine version that a request needs, if every node supports it. The leader activates it
+    /// within moments then: after a new cluster's start, and after the last node's upgrade.
+    async fn await_version(&self, principal: &Principal, command: &Command) -> Result<(), Refusal> {
+        let active = || self.shared.view.load().apply_version;
+        let Some(needs) = rules::needed_by(principal, command, active()) else { return Ok(()) };
+        let is_supported = || self.shared.view.load().nodes.values().all(|node| node.apply_version >= needs);
+        let deadline = Instant::now() + VERSION_WAIT;
+        while active() < needs {
+            if !is_supported() || Instant::now() >= deadline {
+                return Err(Refusal::NotInForce { needs, current: active() });
+            }
+            tokio::time::sleep(VERSION_POLL).await;
+        }
+        Ok(())
     }
 
     /// Hands proposals to this node's gatherer, as the leader.
