@@ -4,9 +4,11 @@ mod place;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context;
 use serde::Deserialize;
+use tandem_cluster::Timing;
 use tandem_state::bounds::ADDRESSES_MAX;
 use tandem_state::is_node_name;
 
@@ -22,6 +24,8 @@ pub(crate) struct Config {
     /// Absolute.
     pub(crate) data: PathBuf,
     pub(crate) cluster: SocketAddr,
+    /// How long this node's lease lasts without a renewal.
+    pub(crate) lease: Duration,
     pub(crate) sip_udp: Vec<SocketAddr>,
     pub(crate) sip_tcp: Vec<SocketAddr>,
     pub(crate) sip_tls: Vec<SocketAddr>,
@@ -115,6 +119,7 @@ struct NodeTable {
 #[serde(deny_unknown_fields, default)]
 struct ClusterTable {
     listen: SocketAddr,
+    lease_ms: Option<u64>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -161,7 +166,7 @@ fn local(port: u16) -> SocketAddr {
 
 impl Default for ClusterTable {
     fn default() -> Self {
-        ClusterTable { listen: local(7400) }
+        ClusterTable { listen: local(7400), lease_ms: None }
     }
 }
 
@@ -293,6 +298,10 @@ impl Config {
         if cluster.listen.ip().is_unspecified() {
             return wrong("cluster.listen", "other nodes dial this address: it can't be the unspecified one");
         }
+        if cluster.lease_ms.is_some_and(|lease_ms| !Timing::LEASES_MS.contains(&lease_ms)) {
+            let (shortest, longest) = Timing::LEASES_MS.into_inner();
+            return wrong("cluster.lease_ms", &format!("must be from {shortest} to {longest} milliseconds"));
+        }
         let first = sip.udp.first().or(sip.tcp.first()).or(sip.tls.first()).map(SocketAddr::ip);
         let service = match service.map(|service| service.complete(folder, &sip)).transpose() {
             Ok(service) => service,
@@ -320,6 +329,7 @@ impl Config {
             site: node.site.0,
             data: folder.join(node.data),
             cluster: cluster.listen,
+            lease: cluster.lease_ms.map_or(Timing::default().lease, Duration::from_millis),
             sip_udp: sip.udp,
             sip_tcp: sip.tcp,
             sip_tls: sip.tls,

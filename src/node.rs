@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
-use tandem_actors::Service;
+use tandem_actors::{Service, Services};
 use tandem_api::{Api, Limits};
 use tandem_cluster::{Cluster, NodeConfig, StartError, Timing, bound};
 use tandem_state::Role;
@@ -72,18 +72,22 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     let cluster = cluster.map_err(|error| refused(error.to_string(), start_hint(config, &error)))?;
     let pid_file = pid::PidFile::write(config);
     let service = service(config);
-    tokio::spawn(guard::ToGuard::new(cluster.clone())?.speak(service.wanted.subscribe()));
-    tokio::spawn(logs::name_nodes(cluster.clone()));
-    tokio::spawn(feeds::serve(cluster.clone()));
-    tokio::spawn(feed_files::serve(cluster.clone(), config.data.clone()));
-    tokio::spawn(first_token::hand_over(config.clone(), cluster.clone()));
-    let certificate = certificate::kept(config, &cluster)?;
-    let switch = switch::Switch::new(&cluster, service.clone(), shares, certificate.clone());
+    let services = Services::start().await.context("the supervisor of the background services")?;
+    let (to_guard, wanted) = (guard::ToGuard::new(cluster.clone())?, service.wanted.subscribe());
+    services.spawn_urgent("guard", move || to_guard.clone().speak(wanted.clone()));
+    start_services(&services, config, &cluster, prometheus.clone());
+    let certificate = certificate::kept(config, &cluster, &services)?;
+    let switch = switch::Switch::new(&cluster, services, service.clone(), shares, certificate.clone());
     let limits = Limits { connections_max: shares.api, ..Limits::default() };
-    let api = Api::new(cluster.clone(), switch.for_api(), prometheus.clone(), limits);
+    let api = Api::new(cluster.clone(), switch.for_api(), prometheus, limits);
     let https = config.tls.is_some().then_some(certificate);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
-    tokio::spawn(upkeep(prometheus));
+    let serving = tokio::spawn(async {
+        // The listener is gone with the task. A node without its API is restarted as a whole.
+        if serving.await.is_err_and(|error| error.is_panic()) {
+            std::process::abort();
+        }
+    });
     notify::ready();
     tracing::info!(node = %cluster.node_id(), api = %config.api, "running");
 
@@ -105,6 +109,19 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     drop(pid_file);
     tracing::info!("stopped");
     ended
+}
+
+/// The background services that a witness runs too. The switch starts its own.
+fn start_services(services: &Services, config: &Config, cluster: &Cluster, prometheus: PrometheusHandle) {
+    let node = cluster.clone();
+    services.spawn("log-names", move || logs::name_nodes(node.clone()));
+    let node = cluster.clone();
+    services.spawn("cdr-feeds", move || feeds::serve(node.clone()));
+    let (node, data) = (cluster.clone(), config.data.clone());
+    services.spawn("cdr-files", move || feed_files::serve(node.clone(), data.clone()));
+    let (node, config) = (cluster.clone(), config.clone());
+    services.spawn("first-token", move || first_token::hand_over(config.clone(), node.clone()));
+    services.spawn("metrics", move || upkeep(prometheus.clone()));
 }
 
 /// Phones are served once the cluster has heard of this start; then until a signal, or a fault of the disk.
@@ -149,7 +166,7 @@ fn node_config(config: &Config) -> NodeConfig {
         sip_advertise: config.sip_advertise.clone(),
         api_url: config.api_url(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        timing: Timing::default(),
+        timing: Timing { lease: config.lease, ..Timing::default() },
     }
 }
 

@@ -41,6 +41,7 @@ mod recordings;
 mod registrations;
 mod registry;
 mod servers;
+mod services;
 mod shared;
 mod sign_ups;
 mod slot;
@@ -55,6 +56,7 @@ mod watches;
 mod wire;
 
 pub use addresses::Service;
+pub use services::Services;
 pub use switch::{Config, NotHungUp, StartError, Switch, start};
 pub use tandem_switching::explain::{Explained, Outcome};
 pub use tandem_transport::sip::{Certificate, Stream};

@@ -11,7 +11,7 @@ use tandem_switching::call;
 use tandem_switching::endpoint::Input;
 use tandem_switching::registration::BindingId;
 use tandem_transport::sip::Incoming;
-use tokio::sync::mpsc;
+use tokio::sync::{Mutex, mpsc};
 
 use crate::addresses;
 use crate::shared::Shared;
@@ -96,8 +96,10 @@ fn incoming(shared: &Shared, flow: Flow, bytes: Bytes) {
     shared.endpoints.receive(input, is_known);
 }
 
-/// Carries what the sockets receive to the endpoint, until they are closed.
-pub(crate) async fn pump(shared: Arc<Shared>, mut sockets: mpsc::Receiver<Incoming>) {
+/// Carries what the sockets receive to the endpoint, until they are closed. The receiver outlives a panic, so only
+/// the message that caused it is lost.
+pub(crate) async fn pump(shared: Arc<Shared>, sockets: Arc<Mutex<mpsc::Receiver<Incoming>>>) {
+    let mut sockets = sockets.lock().await;
     while let Some(arrived) = sockets.recv().await {
         match arrived {
             Incoming::Message { path, bytes } => {

@@ -18,8 +18,9 @@ use tandem_switching::explain::{self, Explained};
 use tandem_switching::known::Surroundings;
 use tandem_switching::reception::Terms;
 use tandem_switching::{call, price, registrar};
-use tandem_transport::rtp::{Engine, RtpConfig};
+use tandem_transport::rtp::{Engine, Event, RtpConfig};
 use tandem_transport::sip::{Certificate, Gate, Limits, SipConfig, SipTransport, Stream};
+use tokio::sync::{Mutex, mpsc};
 
 use crate::addresses::{self, Service};
 use crate::calendars;
@@ -37,6 +38,7 @@ use crate::pings;
 use crate::price_lists;
 use crate::recordings::{self, Recordings};
 use crate::registry::Children;
+use crate::services::Services;
 use crate::shared::{Parts, Shared};
 use crate::sign_ups;
 use crate::sounds;
@@ -129,7 +131,7 @@ pub struct Switch {
 }
 
 /// Starts SIP, RTP and the supervision tree on a node of a cluster.
-pub async fn start(cluster: Cluster, config: Config) -> Result<Switch, StartError> {
+pub async fn start(cluster: Cluster, services: &Services, config: Config) -> Result<Switch, StartError> {
     let rtp = RtpConfig {
         listen: config.rtp_listen,
         advertise: config.rtp_advertise,
@@ -138,7 +140,7 @@ pub async fn start(cluster: Cluster, config: Config) -> Result<Switch, StartErro
         silence: config.no_media,
         identity: config.browser_key,
     };
-    let (media, mut media_events) = Engine::start(rtp)?;
+    let (media, media_events) = Engine::start(rtp)?;
     let fingerprint = webrtc::fingerprint(&media.fingerprint()).into();
     let strangers_max = config.connections_max / 4;
     let limits = Limits { connections_max: config.connections_max, strangers_max, ..Limits::default() };
@@ -161,28 +163,43 @@ pub async fn start(cluster: Cluster, config: Config) -> Result<Switch, StartErro
     authority.serve(Arc::downgrade(&shared));
     let (root, _) = Actor::spawn(None, Node, Arc::clone(&shared)).await?;
     shared.cluster.serve_peers(Arc::new(Peers(Arc::clone(&shared))));
-    tokio::spawn(pump(Arc::clone(&shared), sockets));
-    tokio::spawn(addresses::serve(Arc::clone(&shared)));
-    tokio::spawn(hops::serve(Arc::clone(&shared)));
-    tokio::spawn(recordings::serve(Arc::clone(&shared)));
-    tokio::spawn(mails::serve(Arc::clone(&shared)));
-    tokio::spawn(invoices::serve(Arc::clone(&shared)));
-    tokio::spawn(periods::serve(Arc::clone(&shared)));
-    tokio::spawn(price_lists::serve(Arc::clone(&shared)));
-    tokio::spawn(watches::serve(Arc::clone(&shared)));
-    tokio::spawn(texts::serve(Arc::clone(&shared)));
-    tokio::spawn(calendars::serve(Arc::clone(&shared)));
-    tokio::spawn(pings::serve(Arc::clone(&shared)));
-    tokio::spawn(stalls::serve(Arc::clone(&shared)));
-    tokio::spawn(sign_ups::serve(Arc::clone(&shared)));
-    tokio::spawn(sounds::prepare(Arc::clone(&shared)));
-    let to_root = root.clone();
-    tokio::spawn(async move {
-        while let Some(event) = media_events.recv().await {
-            let _ = to_root.cast(FromMedia::Event(event));
-        }
-    });
+    let sockets = Arc::new(Mutex::new(sockets));
+    let receiving = Arc::clone(&shared);
+    services.spawn_urgent("sip-receive", move || pump(Arc::clone(&receiving), Arc::clone(&sockets)));
+    let (media_events, to_root) = (Arc::new(Mutex::new(media_events)), root.clone());
+    services.spawn_urgent("media-events", move || forward(Arc::clone(&media_events), to_root.clone()));
+    start_services(services, &shared);
     Ok(Switch { shared, root })
+}
+
+/// The receiver outlives a panic, with the events that wait in it.
+async fn forward(events: Arc<Mutex<mpsc::Receiver<Event>>>, root: ActorRef<FromMedia>) {
+    let mut events = events.lock().await;
+    while let Some(event) = events.recv().await {
+        let _ = root.cast(FromMedia::Event(event));
+    }
+}
+
+fn start_services(services: &Services, shared: &Arc<Shared>) {
+    fn with<F>(shared: &Arc<Shared>, serve: fn(Arc<Shared>) -> F) -> impl Fn() -> F + use<F> {
+        let shared = Arc::clone(shared);
+        move || serve(Arc::clone(&shared))
+    }
+    // A pause of this one would be taken for a freeze of the node, which is not billed.
+    services.spawn_urgent("freeze-detection", with(shared, stalls::serve));
+    services.spawn("service-addresses", with(shared, addresses::serve));
+    services.spawn("trunk-dns", with(shared, hops::serve));
+    services.spawn("trunk-pings", with(shared, pings::serve));
+    services.spawn("trunk-registrations", with(shared, sign_ups::serve));
+    services.spawn("recordings", with(shared, recordings::serve));
+    services.spawn("mail", with(shared, mails::serve));
+    services.spawn("invoices", with(shared, invoices::serve));
+    services.spawn("billing-periods", with(shared, periods::serve));
+    services.spawn("rate-decks", with(shared, price_lists::serve));
+    services.spawn("subscriptions", with(shared, watches::serve));
+    services.spawn("instant-messages", with(shared, texts::serve));
+    services.spawn("calendars", with(shared, calendars::serve));
+    services.spawn("prompts", with(shared, sounds::prepare));
 }
 
 /// Has the owner of a call, another node, end it.
@@ -280,6 +297,7 @@ impl Switch {
         metrics::counter!("tandem_sip_unframed_total").absolute(sip.malformed);
         metrics::counter!("tandem_sip_partial_total").absolute(sip.partial);
         metrics::counter!("tandem_sip_connections_refused_total").absolute(sip.connections_refused);
+        metrics::counter!("tandem_service_restarts_total", "service" => "sip-sockets").absolute(sip.restarts);
         metrics::gauge!("tandem_rtp_sessions").set(rtp.sessions as f64);
         metrics::gauge!("tandem_rtp_port_pairs_free").set(rtp.ports_free as f64);
         metrics::counter!("tandem_rtp_packets_total", "dir" => "in").absolute(rtp.received);

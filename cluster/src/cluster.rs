@@ -1,6 +1,7 @@
 //! The handle by which everything else uses the cluster.
 
 mod start;
+mod tasks;
 
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;

@@ -115,6 +115,16 @@ pub(crate) const CERTIFICATE: Duration = Duration::from_secs(90 * 24 * 3600);
 const COMMIT_P99: Duration = Duration::from_millis(250);
 
 impl Timing {
+    /// The leases that an operator may choose. Up to the longest, the default margin covers the drift of clocks, so each
+    /// node can have its own.
+    pub const LEASES_MS: std::ops::RangeInclusive<u64> = 1_800..=15_000;
+
+    /// How long to wait for an answer that follows a flush at another node. It grows with the lease, which operators of
+    /// slow disks lengthen.
+    pub(crate) fn disk_wait(&self) -> Duration {
+        (self.lease / 2).max(Duration::from_secs(1))
+    }
+
     /// The spans that leases depend on. An election waits for the dead leader's own lease in Raft, then for the longest
     /// timeout.
     pub fn terms(&self) -> Terms {
@@ -152,6 +162,14 @@ mod tests {
     #[test]
     fn the_spans_of_leases_fit_those_of_elections() {
         for timing in [Timing::default(), Timing::test()] {
+            assert_eq!(timing.terms().check(), Ok(()));
+        }
+    }
+
+    #[test]
+    fn every_lease_that_an_operator_may_choose_fits_the_other_defaults() {
+        for lease_ms in [*Timing::LEASES_MS.start(), *Timing::LEASES_MS.end()] {
+            let timing = Timing { lease: Duration::from_millis(lease_ms), ..Timing::default() };
             assert_eq!(timing.terms().check(), Ok(()));
         }
     }

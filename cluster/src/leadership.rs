@@ -8,3 +8,4 @@ pub(crate) mod leader;
 pub(crate) mod lease;
 pub(crate) mod preference;
 pub(crate) mod quorum;
+pub(crate) mod slow_disk;

@@ -7,6 +7,7 @@ pub(crate) mod machine;
 pub(crate) mod messages;
 pub(crate) mod network;
 pub(crate) mod records;
+mod runtime;
 pub(crate) mod snapshot;
 #[cfg(test)]
 mod suite;
@@ -17,7 +18,7 @@ pub(crate) use records::LogBatch;
 openraft::declare_raft_types!(
     /// Node ids are those of [`tandem_state::NodeId`]; the node's address is a first hint, its record in the state wins.
     pub(crate) Types: D = LogBatch, R = (), NodeId = u64, Node = openraft::BasicNode,
-        AsyncRuntime = openraft_rt_tokio::TokioRuntime
+        AsyncRuntime = runtime::Runtime
 );
 
 pub(crate) type Raft = openraft::Raft<Types, machine::Machine>;

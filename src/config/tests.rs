@@ -32,6 +32,16 @@ fn the_whole_file_and_its_defaults_are_the_same() {
 }
 
 #[test]
+fn the_lease_can_be_lengthened_within_limits() {
+    let with =
+        |lease_ms| parse(&WHOLE.replace("[cluster]\n", &format!("[cluster]\nlease_ms = {lease_ms}\n")));
+    assert_eq!(with(6_000).unwrap().lease, Duration::from_secs(6));
+    for lease_ms in [1_799, 15_001] {
+        assert!(with(lease_ms).unwrap_err().contains("cluster.lease_ms: must be from 1800 to 15000"));
+    }
+}
+
+#[test]
 fn errors_name_file_line_and_key() {
     for (from, to, expected) in [
         ("site = ", "sight = ", "/etc/tandem/tandem.toml:4: node.sight: unknown field `sight`"),

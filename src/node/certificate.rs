@@ -9,6 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::{ServerConfig, version};
 use tandem_actors::Certificate;
+use tandem_actors::Services;
 use tandem_cluster::Cluster;
 
 use crate::config::{Config, Tls};
@@ -25,36 +26,38 @@ enum Read {
 }
 
 /// Reads it, and keeps it as it is said from now on. A change that can't be used is told, and the former one stays.
-pub(super) fn kept(config: &Config, cluster: &Cluster) -> anyhow::Result<Certificate> {
+pub(super) fn kept(config: &Config, cluster: &Cluster, services: &Services) -> anyhow::Result<Certificate> {
     let certificate = Certificate::default();
     if config.sip_tls.is_empty() && config.tls.is_none() {
         return Ok(certificate);
     }
-    let mut used = read(config.tls.as_ref(), cluster)?;
+    let used = read(config.tls.as_ref(), cluster)?;
     put(&certificate, used.clone())
         .map_err(|error| refused(error.to_string(), "look at [tls] in the config"))?;
     let (config, cluster, kept) = (config.tls.clone(), cluster.clone(), certificate.clone());
-    tokio::spawn(async move {
-        loop {
-            tokio::time::sleep(LOOK).await;
-            let now = match read(config.as_ref(), &cluster) {
-                Ok(now) if now != used => now,
-                Ok(_) => continue,
-                Err(error) => {
-                    tracing::warn!(error = format!("{error:#}"), "the certificate stays as it was read last");
-                    continue;
-                }
-            };
-            used = now.clone();
-            match put(&kept, now) {
-                Ok(()) => tracing::info!("phones and browsers are shown another certificate from now on"),
-                Err(error) => {
-                    tracing::error!(%error, "the new certificate can't be used: the former one stays")
-                }
-            }
-        }
-    });
+    services
+        .spawn("certificate", move || reload(config.clone(), cluster.clone(), kept.clone(), used.clone()));
     Ok(certificate)
+}
+
+/// Puts a renewed certificate into use.
+async fn reload(config: Option<Tls>, cluster: Cluster, kept: Certificate, mut used: Read) {
+    loop {
+        tokio::time::sleep(LOOK).await;
+        let now = match read(config.as_ref(), &cluster) {
+            Ok(now) if now != used => now,
+            Ok(_) => continue,
+            Err(error) => {
+                tracing::warn!(error = format!("{error:#}"), "the certificate stays as it was read last");
+                continue;
+            }
+        };
+        used = now.clone();
+        match put(&kept, now) {
+            Ok(()) => tracing::info!("phones and browsers are shown another certificate from now on"),
+            Err(error) => tracing::error!(%error, "the new certificate can't be used: the former one stays"),
+        }
+    }
 }
 
 fn read(tls: Option<&Tls>, cluster: &Cluster) -> anyhow::Result<Read> {

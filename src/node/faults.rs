@@ -4,12 +4,12 @@
 //! `disk ok` are the faults of the node's disk; `power`, or `power TORN`, ends the process at once and takes what was never
 //! synced with it, but for the first TORN bytes of each file's tail. `cut NODE`, `cut-in NODE`, `cut-out NODE`, `delay NODE
 //! MS`, `loss NODE PERCENT`, `rate NODE KBIT` and `heal` are the faults of the ways to other nodes; `clock MS` sets the wall
-//! clock off. Never in a release: the feature is off by default.
+//! clock off. `panic service NAME` makes a background service panic. Never in a release: the feature is off by default.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tandem_actors::Switch;
+use tandem_actors::{Services, Switch};
 use tandem_cluster::disk::faults::Faults;
 use tandem_cluster::{Cluster, heal_links, set_link_fault, set_wall_off};
 use tandem_state::NodeId;
@@ -17,7 +17,12 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
 /// Serves `DATA/faults.sock`.
-pub(super) async fn serve(data: PathBuf, switch: Switch, cluster: Cluster) -> std::io::Result<()> {
+pub(super) async fn serve(
+    data: PathBuf,
+    switch: Switch,
+    services: Services,
+    cluster: Cluster,
+) -> std::io::Result<()> {
     let disk = cluster.disk_faults();
     let path = data.join("faults.sock");
     if path.exists() {
@@ -27,13 +32,14 @@ pub(super) async fn serve(data: PathBuf, switch: Switch, cluster: Cluster) -> st
     tracing::warn!(socket = %path.display(), "this is a test build: faults can be injected");
     loop {
         let (stream, _) = listener.accept().await?;
-        answer(stream, &switch, &cluster, &disk).await?;
+        answer(stream, &switch, &services, &cluster, &disk).await?;
     }
 }
 
 async fn answer(
     stream: UnixStream,
     switch: &Switch,
+    services: &Services,
     cluster: &Cluster,
     disk: &Faults,
 ) -> std::io::Result<()> {
@@ -44,6 +50,10 @@ async fn answer(
         let answer: &[u8] = match words.as_slice() {
             ["panic", "follower"] => {
                 switch.inject_follower_fault();
+                b"done\n"
+            }
+            ["panic", "service", name] => {
+                services.inject_panic(name);
                 b"done\n"
             }
             ["panic", call] if call.parse().is_ok_and(|call| switch.inject_fault(call)) => b"done\n",

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use tandem_actors::{Certificate, Explained, NotHungUp, Outcome, Service, Traced, Wanted};
+use tandem_actors::{Certificate, Explained, NotHungUp, Outcome, Service, Services, Traced, Wanted};
 use tandem_api::views::{DecisionView, ExplainedView, StepView};
 use tandem_api::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, PhoneSocket, TraceFuture, TraceWanted,
@@ -22,6 +22,7 @@ const CALLS_END: Duration = Duration::from_secs(4);
 /// The switch, which starts once the cluster has heard of this node.
 pub(super) struct Switch {
     shown: Arc<Shown>,
+    services: Services,
     service: Service,
     shares: Shares,
     certificate: Certificate,
@@ -58,19 +59,27 @@ impl Switch {
     /// Not started yet.
     pub(super) fn new(
         cluster: &Cluster,
+        services: Services,
         service: Service,
         shares: Shares,
         certificate: Certificate,
     ) -> Switch {
         let shown = Shown { cluster: cluster.clone(), running: OnceLock::new() };
-        Switch { shown: Arc::new(shown), service, shares, certificate }
+        Switch { shown: Arc::new(shown), services, service, shares, certificate }
     }
 
     /// Starts SIP, media and the supervision tree.
     pub(super) async fn start(&self, config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
-        let running = tandem_actors::start(cluster.clone(), switch_config(config, cluster, self)).await?;
+        let running =
+            tandem_actors::start(cluster.clone(), &self.services, switch_config(config, cluster, self))
+                .await?;
         #[cfg(feature = "faults")]
-        tokio::spawn(super::faults::serve(config.data.clone(), running.clone(), cluster.clone()));
+        tokio::spawn(super::faults::serve(
+            config.data.clone(),
+            running.clone(),
+            self.services.clone(),
+            cluster.clone(),
+        ));
         self.shown.running.get_or_init(|| running);
         Ok(())
     }

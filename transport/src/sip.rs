@@ -13,6 +13,7 @@ mod gate;
 mod lapse;
 mod listener;
 mod path;
+mod restart;
 mod stream;
 mod stun;
 mod tls;

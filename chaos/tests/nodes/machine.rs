@@ -19,6 +19,7 @@ pub(crate) struct Machine {
     pub(crate) host: Host,
     data: PathBuf,
     process: Option<Process>,
+    lease: Duration,
     powerless: bool,
     /// A stopped process is behind by this.
     behind: Duration,
@@ -36,10 +37,10 @@ struct Process {
 /// So begins the word of a node that did not start.
 pub(crate) const NOT_STARTED: &str = "it does not start";
 
-fn timing() -> Timing {
+fn timing(lease: Duration) -> Timing {
     Timing {
         propose_deadline: Duration::from_secs(4),
-        lease: Duration::from_millis(2_500),
+        lease,
         home_after: Duration::from_secs(8),
         snapshot_after: 50,
         log_keep: 10,
@@ -49,11 +50,20 @@ fn timing() -> Timing {
 }
 
 impl Machine {
-    pub(crate) fn new(network: &Network, at: u8, directory: &Path) -> Machine {
+    pub(crate) fn new(network: &Network, at: u8, directory: &Path, lease: Duration) -> Machine {
         let id = MachineId(at + 1);
         let data = directory.join(format!("n{}", id.0));
         let host = Host::new(network, id);
-        Machine { id, host, data, process: None, powerless: false, behind: Duration::ZERO, stopped: false }
+        Machine {
+            id,
+            host,
+            data,
+            process: None,
+            lease,
+            powerless: false,
+            behind: Duration::ZERO,
+            stopped: false,
+        }
     }
 
     pub(crate) fn data(&self) -> &Path {
@@ -65,7 +75,7 @@ impl Machine {
             site: if self.id.0 < 3 { "east".into() } else { "west".into() },
             listen: SocketAddr::from(([10, 0, 0, self.id.0], 7400)),
             sip_advertise: format!("10.0.0.{}", self.id.0),
-            timing: timing(),
+            timing: timing(self.lease),
             ..NodeConfig::test(format!("n{}", self.id.0), &self.data)
         }
     }

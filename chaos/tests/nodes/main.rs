@@ -22,6 +22,7 @@ mod faults;
 mod machine;
 mod record;
 mod run;
+mod slow_disks;
 mod world;
 
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -30,8 +31,10 @@ use std::time::Instant;
 use run::{Failure, Mutant, Options, Report, run};
 use world::World;
 
-/// Seeds of an ordinary test run; `NODES_SEEDS` says otherwise.
-const SEEDS: u64 = 80;
+/// The seeds of `make test`. `NODES_SEEDS` overrides it: `make sim` and `make chaos` run 400.
+const SEEDS: u64 = 20;
+/// A mutant must be caught within so many seeds.
+const MUTANT_SEEDS: u64 = 80;
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
@@ -98,16 +101,16 @@ fn three_nodes_form_a_cluster() {
     World::formed(1, 3).unwrap();
 }
 
-/// A mutant must be caught by the ordinary seeds, by one of these checks.
+/// A mutant must be caught by one of these checks.
 fn caught(mutant: Mutant, by: &[&str]) {
-    for seed in 1..=SEEDS {
+    for seed in 1..=MUTANT_SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
             println!("{mutant:?} is caught by seed {seed}: {}: {:.300}", failure.check, failure.what);
             assert!(by.contains(&failure.check), "{failure}");
             return;
         }
     }
-    panic!("{mutant:?} survives {SEEDS} seeds")
+    panic!("{mutant:?} survives {MUTANT_SEEDS} seeds")
 }
 
 #[test]

@@ -30,18 +30,23 @@ pub(crate) struct World {
 
 impl World {
     /// Machines, and nothing on them.
-    fn empty(seed: u64, count: u8) -> World {
+    fn empty(seed: u64, count: u8, lease: Duration) -> World {
         let memory = std::path::Path::new("/dev/shm");
         let directory = if memory.is_dir() { tempfile::tempdir_in(memory) } else { tempfile::tempdir() };
         let directory = directory.expect("a directory");
         let network = Network::new(seed);
-        let machines = (0..count).map(|at| Machine::new(&network, at, directory.path())).collect();
+        let machines = (0..count).map(|at| Machine::new(&network, at, directory.path(), lease)).collect();
         World { network, machines, random: Random::new(seed), clients: None, _directory: directory }
     }
 
     /// A cluster of so many voters: the first was initialised, the others have joined.
     pub(crate) fn formed(seed: u64, count: u8) -> Result<World, String> {
-        let mut world = World::empty(seed, count);
+        World::formed_with(seed, count, Duration::from_millis(2_500))
+    }
+
+    /// The same with leases of this length.
+    pub(crate) fn formed_with(seed: u64, count: u8, lease: Duration) -> Result<World, String> {
+        let mut world = World::empty(seed, count, lease);
         {
             let first = &world.machines[0];
             let _entered = first.host.enter();

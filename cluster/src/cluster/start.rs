@@ -11,13 +11,13 @@ use tandem_state::{Incarnation, NodeEpoch, NodeRecord};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-use super::StartError;
+use super::{StartError, tasks};
 use crate::config::{NodeConfig, Timing};
 use crate::files;
 use crate::leadership::election::{self, Observed};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::Heard;
-use crate::leadership::{abdicate, leader};
+use crate::leadership::{abdicate, leader, slow_disk};
 use crate::membership::identity::{self, DirectoryLock, Identity, IdentityError, raise_incarnation};
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
@@ -155,29 +155,24 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let _ = node.raft.set(raft);
     begin_cluster(&node).await?;
 
-    let until = || node.stop.subscribe();
-    let serving = tokio::spawn(serve(listener, Arc::clone(&node), secrets, until()));
-    // Nobody could reach a node without it, and nobody would know that it is gone.
-    tokio::spawn(async move {
-        if serving.await.is_err_and(|error| error.is_panic()) {
-            std::process::abort();
-        }
-    });
-    spawn_until(until(), leader::gather(Arc::clone(&node), Lanes { leases, submissions: gathered }));
-    spawn_until(until(), leader::tend(Arc::clone(&node)));
-    spawn_until(until(), abdicate::tend(Arc::clone(&node)));
-    spawn_until(until(), lease::tend(Arc::clone(&node)));
-    spawn_until(until(), lease::leave_when_superseded(Arc::clone(&node)));
-    spawn_until(until(), election::watch(Arc::clone(&node)));
-    spawn_until(until(), propose::forward(Arc::clone(&node), numbers));
-    spawn_until(until(), follow_addresses(Arc::clone(&node)));
-    spawn_until(until(), member::announce(Arc::clone(&node)));
-    spawn_until(until(), member::tend(Arc::clone(&node)));
-    spawn_until(until(), files::tend(Arc::clone(&node)));
-    spawn_until(until(), renewal::tend(Arc::clone(&node)));
-    spawn_until(until(), keys::tend(Arc::clone(&node)));
-    spawn_until(until(), lost::look(Arc::clone(&node)));
-    spawn_until(until(), books::tend(Arc::clone(&node)));
+    let serving = serve(listener, Arc::clone(&node), secrets, node.stop.subscribe());
+    tasks::abort_on_panic("rpc", serving);
+    tasks::vital(&node, "gather", leader::gather(Arc::clone(&node), Lanes { leases, submissions: gathered }));
+    tasks::vital(&node, "proposals", propose::forward(Arc::clone(&node), numbers));
+    tasks::vital(&node, "lease", lease::tend(Arc::clone(&node)));
+    tasks::vital(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
+    tasks::vital(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
+    tasks::restarted(&node, "raft-leader", leader::tend);
+    tasks::restarted(&node, "raft-leadership-transfer", abdicate::tend);
+    tasks::restarted(&node, "raft-leader-watch", election::watch);
+    tasks::restarted(&node, "member-addresses", follow_addresses);
+    tasks::restarted(&node, "member-announcement", member::announce);
+    tasks::restarted(&node, "membership", member::tend);
+    tasks::restarted(&node, "file-replication", files::tend);
+    tasks::restarted(&node, "node-certificate", renewal::tend);
+    tasks::restarted(&node, "cluster-keys", keys::tend);
+    tasks::restarted(&node, "lost-nodes", lost::look);
+    tasks::restarted(&node, "ledger-reconciliation", books::tend);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");
     Ok(Running {
         node,
@@ -215,15 +210,6 @@ impl Drop for Running {
         self.node.health.stop();
         self.node.stop.send_replace(true);
     }
-}
-
-fn spawn_until(mut stop: watch::Receiver<bool>, work: impl Future<Output = ()> + Send + 'static) {
-    tokio::spawn(async move {
-        tokio::select! {
-            () = work => {}
-            _ = stop.wait_for(|stop| *stop) => {}
-        }
-    });
 }
 
 /// A number for this process.
@@ -315,7 +301,7 @@ async fn start_raft(node: &Arc<Node>, stores: Stores) -> Result<Raft, StartError
     let config = raft_config(node.identity.cluster.to_string(), node.timing);
     let config = Arc::new(config.validate().map_err(|e| raft_error(&e))?);
     let part_bytes = node.timing.snapshot_part_bytes;
-    let network = Network { peers: Arc::clone(&node.peers), part_bytes };
+    let network = Network { peers: Arc::clone(&node.peers), part_bytes, disk_wait: node.timing.disk_wait() };
     Raft::new(node.id().0, config, network, stores.log, machine).await.map_err(|e| raft_error(&e))
 }
 

@@ -77,8 +77,6 @@ pub(crate) struct Due {
 
 /// The longest time between two looks: a change of leader is found by them.
 const LOOK: Duration = Duration::from_millis(100);
-/// An attempt that was not answered in this time is not waited for any more.
-const SENT_WAIT: Duration = Duration::from_secs(1);
 /// What may wait to be put into an entry; each node has a few at most.
 pub(crate) const LANE_MAX: usize = 256;
 
@@ -206,9 +204,12 @@ impl Node {
         rules::follow(&mut command, self.shared.view.load().apply_version).map_err(|_| nobody)?;
         let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
         if leader == node {
-            return tokio::time::timeout(SENT_WAIT, self.submit_lease(proposal)).await.unwrap_or(Err(nobody));
+            return tokio::time::timeout(self.timing.disk_wait(), self.submit_lease(proposal))
+                .await
+                .unwrap_or(Err(nobody));
         }
-        let answer = self.peers.call(leader, Method::Lease, encode(&proposal).into(), SENT_WAIT).await;
+        let answer =
+            self.peers.call(leader, Method::Lease, encode(&proposal).into(), self.timing.disk_wait()).await;
         let answer = answer.map_err(|_| nobody)?;
         read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(nobody))
     }

@@ -28,6 +28,7 @@ pub(crate) struct Log {
     tickets: Arc<Mutex<u64>>,
     asks: Sender<Ask>,
     reader: Reader,
+    flushing_vote: tokio::sync::watch::Sender<bool>,
 }
 
 /// Bytes of entries read at once for a follower.
@@ -81,7 +82,12 @@ impl Log {
         let health = Arc::clone(health);
         let io = LogIo { segments, head, index: Arc::clone(&index), asks: receiver, health };
         thread::start(io).map_err(|e| SegmentError::io(directory, e))?;
-        Ok(Log { index, tickets: Arc::default(), asks, reader })
+        Ok(Log { index, tickets: Arc::default(), asks, reader, flushing_vote: Default::default() })
+    }
+
+    /// True while a vote is on its way to the disk.
+    pub(crate) fn flushing_vote(&self) -> tokio::sync::watch::Receiver<bool> {
+        self.flushing_vote.subscribe()
     }
 
     /// Term of the vote and last log position, as they are now; when just opened, as they are on disk.
@@ -230,7 +236,10 @@ impl RaftLogStorage<Types> for Log {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         self.index().vote = Some(*vote);
-        self.ask(|tell| Ask::Vote(*vote, tell)).await
+        self.flushing_vote.send_replace(true);
+        let flushed = self.ask(|tell| Ask::Vote(*vote, tell)).await;
+        self.flushing_vote.send_replace(false);
+        flushed
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {

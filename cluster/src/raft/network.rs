@@ -29,12 +29,16 @@ pub(crate) struct Network {
     pub(crate) peers: Arc<Peers>,
     /// Longest piece of a snapshot.
     pub(crate) part_bytes: usize,
+    /// The timeout of appends and votes, which are answered after a flush. openraft's own timeouts are a heartbeat and an
+    /// election timeout; with those, nothing would count as written behind a long link or on a slow disk.
+    pub(crate) disk_wait: Duration,
 }
 
 /// Sends Raft's messages to one node.
 pub(crate) struct NetworkClient {
     peers: Arc<Peers>,
     part_bytes: usize,
+    disk_wait: Duration,
     target: NodeId,
 }
 
@@ -67,10 +71,6 @@ pub(crate) enum PartAnswer {
 const PART_TIMEOUT: Duration = Duration::from_secs(10);
 /// Installing may have to fetch archive records first.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
-/// An append may be answered so late. Raft would have it within a heartbeat, which it looks after by itself where it means
-/// a heartbeat; over a link whose round trip is longer than that, no entry would ever count as written there, and a leader
-/// behind such links would lead without a quorum as long as its heartbeats arrive.
-const APPEND_WAIT: Duration = Duration::from_secs(1);
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = NetworkClient;
@@ -78,7 +78,12 @@ impl RaftNetworkFactory<Types> for Network {
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> NetworkClient {
         let target = NodeId(target);
         self.peers.hint_address(target, &node.addr);
-        NetworkClient { peers: Arc::clone(&self.peers), part_bytes: self.part_bytes, target }
+        NetworkClient {
+            peers: Arc::clone(&self.peers),
+            part_bytes: self.part_bytes,
+            disk_wait: self.disk_wait,
+            target,
+        }
     }
 }
 
@@ -111,7 +116,7 @@ impl RaftNetworkV2<Types> for NetworkClient {
         rpc: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        let timeout = option.hard_ttl().max(APPEND_WAIT);
+        let timeout = option.hard_ttl().max(self.disk_wait);
         let answer = self.ask::<_, Appended>(Method::Append, &Append::from(&rpc), timeout).await?.into();
         if let (AppendEntriesResponse::Success, Some(last)) = (&answer, rpc.entries.last()) {
             self.peers.acknowledged(self.target, rpc.vote.leader_id.term, last.log_id.index);
@@ -124,7 +129,8 @@ impl RaftNetworkV2<Types> for NetworkClient {
         rpc: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        Ok(self.ask::<_, Voted>(Method::Vote, &AskVote::from(&rpc), option.hard_ttl()).await?.into())
+        let timeout = option.hard_ttl().max(self.disk_wait);
+        Ok(self.ask::<_, Voted>(Method::Vote, &AskVote::from(&rpc), timeout).await?.into())
     }
 
     async fn pre_vote(
@@ -132,7 +138,8 @@ impl RaftNetworkV2<Types> for NetworkClient {
         rpc: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        Ok(self.ask::<_, Voted>(Method::PreVote, &AskVote::from(&rpc), option.hard_ttl()).await?.into())
+        let timeout = option.hard_ttl().max(self.disk_wait);
+        Ok(self.ask::<_, Voted>(Method::PreVote, &AskVote::from(&rpc), timeout).await?.into())
     }
 
     async fn transfer_leader(

@@ -62,6 +62,10 @@ struct Open {
 }
 
 impl Connections {
+    pub(super) fn counters(&self) -> &Counters {
+        &self.inner.counters
+    }
+
     pub(super) fn new(
         limits: Limits,
         gate: Arc<dyn Gate>,

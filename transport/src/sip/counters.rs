@@ -25,6 +25,8 @@ pub struct SipCounters {
     pub connections_opened: u64,
     /// Connections refused by a limit.
     pub connections_refused: u64,
+    /// Restarts of a socket's task after a panic.
+    pub restarts: u64,
     /// Connections that are open now.
     pub connections: usize,
 }
@@ -41,6 +43,7 @@ pub(super) struct Counters {
     pub(super) partial: Counter,
     pub(super) connections_opened: Counter,
     pub(super) connections_refused: Counter,
+    pub(super) restarts: Counter,
 }
 
 #[derive(Debug, Default)]
@@ -69,6 +72,7 @@ impl Counters {
             partial: self.partial.get(),
             connections_opened: self.connections_opened.get(),
             connections_refused: self.connections_refused.get(),
+            restarts: self.restarts.get(),
             connections: 0,
         }
     }

@@ -27,6 +27,10 @@ pub(super) type Ends = (SocketAddr, SocketAddr);
 
 /// Resets connections at each lapse, until the transport ends.
 pub(super) async fn watch(gate: Arc<dyn Gate>, connections: Connections) {
+    super::restart::restarting(connections.counters(), || follow(&*gate, &connections)).await;
+}
+
+async fn follow(gate: &dyn Gate, connections: &Connections) {
     let mut looks = interval(LOOK);
     looks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before = gate.epoch();

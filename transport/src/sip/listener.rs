@@ -9,6 +9,7 @@ use rustix::net::{AddressFamily, SocketFlags, SocketType, sockopt};
 use tokio::net::{TcpListener, TcpSocket};
 
 use super::connections::Connections;
+use super::restart::restarting;
 use super::tls::Certificate;
 
 /// How long to rest when the kernel has no file descriptor left for another connection.
@@ -55,9 +56,13 @@ pub(super) fn connections(at: SocketAddr, presence: Presence) -> io::Result<TcpL
 
 /// Accepts until it is aborted, with TLS where there is a certificate. A connection over a limit is closed at once.
 pub(super) async fn accept(listener: TcpListener, connections: Connections, with: Option<Certificate>) {
+    restarting(connections.counters(), || accept_each(&listener, &connections, with.as_ref())).await;
+}
+
+async fn accept_each(listener: &TcpListener, connections: &Connections, with: Option<&Certificate>) {
     loop {
         match listener.accept().await {
-            Ok((stream, remote)) => connections.accept(stream, remote, with.as_ref()),
+            Ok((stream, remote)) => connections.accept(stream, remote, with),
             Err(error) => {
                 tracing::debug!(%error, "a connection was not accepted");
                 tokio::time::sleep(REST).await;

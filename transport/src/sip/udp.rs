@@ -13,6 +13,7 @@ use tokio::task::AbortHandle;
 
 use super::counters::Counters;
 use super::listener::{self, Presence};
+use super::restart::restarting;
 use super::stun;
 use super::{Gate, Incoming, Limits, Path, SendError, Transport};
 
@@ -84,7 +85,8 @@ impl UdpSockets {
             counters: Arc::clone(&self.counters),
             octets_max: self.limits.message_octets_max,
         };
-        let bound = Bound { local, socket, reader: tokio::spawn(reader.run()).abort_handle() };
+        let reading = async move { restarting(&reader.counters, || reader.run()).await };
+        let bound = Bound { local, socket, reader: tokio::spawn(reading).abort_handle() };
         self.sockets.rcu(|sockets| sockets.iter().chain([&bound]).cloned().collect::<Vec<Bound>>());
         Ok(local)
     }
@@ -127,7 +129,7 @@ impl UdpSockets {
 }
 
 impl Reader {
-    async fn run(self) {
+    async fn run(&self) {
         let mut buffer = vec![0; DATAGRAM_MAX + 1];
         loop {
             let result = match self.socket.readable().await {
