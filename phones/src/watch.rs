@@ -70,6 +70,8 @@ pub struct Heard {
     pub retry_after: bool,
     /// The host in its From.
     pub from_host: String,
+    /// The user parts of its From and To.
+    pub parties: (String, String),
 }
 
 /// What kind of message.
@@ -206,6 +208,7 @@ impl Watch {
 
 fn heard(message: &Message, from: SocketAddrV4, at_ms: u64) -> Heard {
     let text = |name: &str| message.get(name).unwrap_or_default();
+    let user = |name: &str| crate::message::user_of(crate::message::uri_of(text(name))).to_owned();
     let (cseq, method) = message.cseq().unwrap_or_default();
     Heard {
         at_ms,
@@ -217,6 +220,7 @@ fn heard(message: &Message, from: SocketAddrV4, at_ms: u64) -> Heard {
         media: audio_address(&message.body),
         retry_after: message.get("Retry-After").is_some(),
         from_host: host_of(crate::message::uri_of(text("From"))).to_owned(),
+        parties: (user("From"), user("To")),
     }
 }
 

@@ -21,6 +21,7 @@ fn invite(at_ms: u64, from: &str, epoch: u32, media: &str) -> Heard {
         media: media.parse::<SocketAddrV4>().ok(),
         retry_after: false,
         from_host: "town.example".into(),
+        parties: ("1000".into(), "1400".into()),
     }
 }
 

@@ -8,7 +8,7 @@ use crate::script::By;
 use crate::world::content::SHOP;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use tandem_phones::watch::{Heard, Kind};
+use tandem_phones::watch::{Call, Heard, Kind};
 
 pub(super) fn judge(history: &History) -> Judgement {
     let mut judgement = Judgement::default();
@@ -41,11 +41,12 @@ pub(super) fn judge(history: &History) -> Judgement {
 fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
     let calls = &phones.seen.calls;
     let domain = calls.first().map(|call| call.domain.as_str()).unwrap_or_default();
-    let own: BTreeSet<&str> = calls
+    let mut own: BTreeSet<&str> = calls
         .iter()
         .flat_map(|call| [Some(call.caller_id.as_str()), call.callee_id.as_deref()])
         .flatten()
         .collect();
+    own.extend(cancelled_legs(phones));
     let is_strange = |heard: &&Heard| {
         let is_call = heard.kind == Kind::Request && heard.method != "OPTIONS" && heard.method != "NOTIFY";
         // A carrier is shown numbers at its own host, and no tenant's domain.
@@ -59,6 +60,23 @@ fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
             format!("{}: {method} from {from} at {when} is of nobody here (From: {from_host})", phones.what)
         })
         .collect()
+}
+
+/// The Call-IDs of legs that a call's new owner cancelled before it rang the callee again. The callee may never have
+/// received such a leg's INVITE: the Raft log has the leg, and cannot know whether the INVITE arrived. A CANCEL counts
+/// only between the parties of one of these phones' calls, around the time when that call was ringing.
+fn cancelled_legs(phones: &PhonesSeen) -> impl Iterator<Item = &str> {
+    /// A CANCEL may arrive after the new leg's answer, or after the caller has given up.
+    const LATE_MS: u64 = 2_000;
+    let was_ringing = |heard: &Heard, call: &Call| {
+        let is_over = call.answered_ms.or(call.ended_ms).is_some_and(|at_ms| at_ms + LATE_MS < heard.at_ms);
+        heard.parties == (call.from.clone(), call.to.clone()) && !is_over
+    };
+    let cancels =
+        phones.seen.heard.iter().filter(|heard| heard.kind == Kind::Request && heard.method == "CANCEL");
+    cancels
+        .filter(move |heard| phones.seen.calls.iter().any(|call| was_ringing(heard, call)))
+        .map(|heard| heard.call_id.as_str())
 }
 
 #[cfg(test)]
@@ -80,6 +98,34 @@ mod tests {
     fn a_message_of_a_dialog_that_is_not_ones_own_is_found() {
         let found = broken(|history| history.phones[0].seen.heard[0].call_id = "theirs".into());
         assert!(found.contains("is of nobody here"), "{found}");
+    }
+
+    /// Adds a CANCEL of an unknown leg, which arrives while the history's call rings.
+    fn with_cancel(history: &mut History, change: impl FnOnce(&mut Heard)) {
+        let heard = &mut history.phones[0].seen.heard;
+        let mut cancel =
+            Heard { call_id: "lost".into(), method: "CANCEL".into(), at_ms: 900, ..heard[0].clone() };
+        change(&mut cancel);
+        heard.insert(0, cancel);
+    }
+
+    #[test]
+    fn a_cancel_of_a_leg_whose_invite_was_lost_belongs_to_its_call() {
+        let mut history = made_up::history();
+        with_cancel(&mut history, |_| {});
+        assert_eq!(judge(&history).broken, Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_cancel_of_another_domain_other_parties_or_another_time_is_found() {
+        let changes: [fn(&mut Heard); 3] = [
+            |cancel| cancel.from_host = "village.example".into(),
+            |cancel| cancel.parties.0 = "1001".into(),
+            |cancel| cancel.at_ms = 6_000,
+        ];
+        for change in changes {
+            assert!(broken(|history| with_cancel(history, change)).contains("CANCEL from"));
+        }
     }
 
     #[test]
