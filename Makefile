@@ -5,20 +5,30 @@ CARGO_TARGET_DIR ?= $(CURDIR)/target
 export CARGO_TARGET_DIR
 CARGO ?= cargo
 RELEASE = $(CARGO_TARGET_DIR)/release
+DEBUG = $(CARGO_TARGET_DIR)/debug
+FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 
-.PHONY: help demo demo-kill build deb test test-fast sim chaos bench fmt lint
+.PHONY: help demo demo-kill demo-build build deb test test-fast sim chaos bench fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
 	@echo 'Tandem: a telephone switch for Internet telephony providers, one binary on three nodes.'
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | awk -F'|' '{ printf "%-18s %s\n", $$1, $$2 }'
 
-demo: build ## three nodes on this machine, in the foreground (DIR=./demo-data, FILE=apply.yaml)
-	@exec $(RELEASE)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)')
+demo: demo-build ## three nodes on this machine, in the foreground (DIR=./demo-data, FILE=apply.yaml)
+	@exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)')
 
-demo-kill: build ## ten calls talk, their node is killed, and a plain account says what happened to each
-	$(CARGO) build --release --quiet -p tandem-chaos-process --bin tandem-chaos
-	@exec $(RELEASE)/tandem-chaos demo-kill --program $(RELEASE)/tandem
+demo-kill: demo-build ## ten calls are up, their node is killed, and a table says what happened to each
+	@$(FAST_CARGO) build --quiet --features tandem/dev -p tandem -p tandem-chaos-process --bins
+	@exec $(DEBUG)/tandem-chaos demo-kill --program $(DEBUG)/tandem
+
+# Lightly optimised, and with the same compiled dependencies as `make test`.
+demo-build:
+	@deploy/install/build.sh
+	@deploy/install/linker.sh
+	@console/build.sh
+	@$(FAST_CARGO) build --features dev --bin tandem
+	@fax/build.sh $(DEBUG)
 
 build: ## the release binary, with the console in it
 	@deploy/install/build.sh
@@ -37,12 +47,15 @@ test: ## format, lints, unit, simulation, end to end with SIPp and baresip; the 
 	@deploy/install/phones.sh
 	@deploy/install/browser.sh
 	@deploy/install/chaos.sh
+	@deploy/install/lint.sh
 	@console/build.sh
 	@tests/run all
 
 test-fast: ## the part of the tests without outside programs
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
+	@deploy/install/lint.sh
+	@console/build.sh
 	@tests/run fast
 
 sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n: so many); SEED=n runs that one alone
@@ -53,6 +66,9 @@ sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n: so many); 
 chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEED=n), the long scenes, 200 leaders killed in a row, the package under systemd
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
+	@deploy/install/phones.sh
+	@deploy/install/browser.sh
+	@deploy/install/lint.sh
 	@deploy/install/chaos.sh
 	@deploy/install/firefox.sh
 	@deploy/install/deb.sh
@@ -60,17 +76,18 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@console/build.sh
 	@tests/run chaos
 
-bench: ## figures beside Kamailio, rtpengine and etcd, into FIGURES.md (BENCH_QUICK=1: a short run)
+bench: ## figures beside Kamailio, rtpengine and etcd, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@deploy/install/build.sh
 	@deploy/install/bench.sh
 	@deploy/install/browser.sh
 	@console/build.sh
 	$(CARGO) build --release -p tandem -p tandem-phones --bins
-	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --example etcd_commits --example commits --example failover --example storage --example sessions
+	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions
 	@bench/run.sh
 
 fmt: ## format the code
 	$(CARGO) fmt --all
 
-lint: ## what the tests check of form: format and clippy
+lint: ## format, Clippy for every feature set, and the linters of the other languages
+	@deploy/install/lint.sh
 	@tests/run lint

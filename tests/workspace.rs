@@ -1,5 +1,5 @@
 //! The edges between the crates are those of the design: decisions know no I/O, and one crate alone names each of
-//! openraft, sled and ractor. A new edge needs a decision record in `docs/decisions/` and then a line here.
+//! openraft, sled and ractor. A new edge needs a decision record in `docs/internals/decisions/` and then a line here.
 #![allow(clippy::indexing_slicing, reason = "a test that finds something else than it expects must fail")]
 
 use serde_json::Value;
@@ -154,4 +154,25 @@ fn pure_crates_name_nothing_that_does_io_or_tells_time() {
             assert!(wrong.is_empty(), "{name} is pure and must not name {wrong:?}");
         }
     }
+}
+
+/// Each third-party crate that a selection of targets compiles, with its features.
+fn compiled(selection: &str) -> BTreeSet<String> {
+    let output = Command::new(env!("CARGO"))
+        .args(["tree", "--offline", "--prefix", "none", "--format", "{p} {f}"])
+        .args(selection.split(' '))
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .output()
+        .expect("cargo tree");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8_lossy(&output.stdout).replace(" (*)", "");
+    lines.lines().filter(|line| !line.starts_with("tandem")).map(str::to_owned).collect()
+}
+
+#[test]
+fn the_demo_and_the_tests_compile_their_shared_dependencies_with_the_same_features() {
+    let demo = compiled("-p tandem -e normal,no-proc-macro --features dev");
+    let tests = compiled("--workspace -e normal,dev,no-proc-macro --features tandem/faults,tandem/dev");
+    let twice: Vec<&String> = demo.difference(&tests).collect();
+    assert!(twice.is_empty(), "the tests add features to {twice:?}: add them to `dev` in Cargo.toml");
 }

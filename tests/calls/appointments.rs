@@ -22,7 +22,7 @@ fn none_is_left(demo: &Demo, node: u8) {
 
 #[test]
 fn a_program_has_somebody_called_and_put_through() {
-    let demo = Demo::start(142);
+    let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let [mut ann, mut ben] =
         [(&a, 1), (&b, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
@@ -52,7 +52,7 @@ fn a_program_has_somebody_called_and_put_through() {
 
 #[test]
 fn a_call_that_rings_is_one_call_outlives_its_node_and_can_be_taken_back() {
-    let demo = Demo::start(150);
+    let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let [mut ann, mut ben] =
         [(&a, 3), (&b, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
@@ -89,7 +89,7 @@ fn a_call_that_rings_is_one_call_outlives_its_node_and_can_be_taken_back() {
 
 #[test]
 fn somebody_is_woken_though_the_node_dies_that_was_to_do_it() {
-    let demo = Demo::start(143);
+    let demo = Demo::start();
     let a = demo.account();
     let local = (demo.host(), 5080).into();
     let ann = Baresip::start_at(local, "udp", &a, demo.sip(3).into(), 500.0);
@@ -111,7 +111,7 @@ fn somebody_is_woken_though_the_node_dies_that_was_to_do_it() {
 
 #[test]
 fn a_page_is_heard_by_phones_that_answer_by_themselves_until_who_speaks_hangs_up() {
-    let demo = Demo::start(144);
+    let demo = Demo::start();
     let accounts = [(); 3].map(|()| demo.account());
     let [a, b, c] = &accounts;
     let [mut ann, mut ben, mut carla] =
@@ -152,7 +152,7 @@ fn presses(phone: &Baresip, keys: &str, is_so: impl Fn() -> bool) {
 
 #[test]
 fn somebody_sits_down_at_another_phone_and_is_reached_there() {
-    let demo = Demo::start(145);
+    let demo = Demo::start();
     let accounts = [(); 3].map(|()| demo.account());
     let [a, desk, c] = &accounts;
     let at = Baresip::start_at((demo.host(), 5080).into(), "udp", desk, demo.sip(1).into(), 500.0);
@@ -194,7 +194,7 @@ fn somebody_sits_down_at_another_phone_and_is_reached_there() {
 
 #[test]
 fn who_is_in_a_meeting_by_his_calendar_is_not_rung_but_for_those_whom_he_names() {
-    let demo = Demo::start(146);
+    let demo = Demo::start();
     let accounts: [Account; 3] = [(); 3].map(|()| demo.account());
     let [a, b, c] = &accounts;
     let [mut ann, mut ben, mut carla] =
@@ -223,7 +223,7 @@ fn who_is_in_a_meeting_by_his_calendar_is_not_rung_but_for_those_whom_he_names()
 
 #[test]
 fn who_calls_outside_from_the_hall_types_a_pin_and_whoever_guesses_it_is_stopped() {
-    let demo = Demo::start(152);
+    let demo = Demo::start();
     let hall = demo.account();
     let carrier = std::net::SocketAddrV4::new(demo.host(), 5060);
     let config = json!({

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 #[test]
 fn two_phones_at_different_nodes_hear_each_others_tone() {
-    let demo = Demo::start(23);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let (low, high) = (500.0, 1300.0);
     let caller = Baresip::start(&a, demo.host(), demo.sip(1), low);
@@ -49,7 +49,7 @@ fn a_tone_is_found_and_another_is_not() {
 
 #[test]
 fn phones_without_a_common_codec_hear_each_other() {
-    let demo = Demo::start(94);
+    let demo = Demo::start();
     let (low, high) = (500.0, 1300.0);
     for codec in ["G722/16000/1", "opus/48000/2"] {
         let (a, b) = (demo.account(), demo.account());

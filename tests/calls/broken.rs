@@ -6,12 +6,12 @@ use crate::support::carrier::deck;
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::sipp::{Scenario, Sipp};
+use crate::support::timing;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant};
 
-const NET: u8 = 111;
 const DESCRIPTION: &str =
     "v=0\no=c 5 1 IN IP4 [local_ip]\ns=-\nc=IN IP4 [local_ip]\nt=0 0\nm=audio 20000 RTP/AVP 0\n";
 const CONTACT: &str = "Contact: <sip:[local_ip]:[local_port]>\n";
@@ -85,8 +85,8 @@ fn cases() -> Vec<(&'static str, String, &'static str)> {
 
 #[test]
 fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
-    let demo = Demo::start(NET);
-    let place = |host: usize| SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, 100 + host as u8), 5060);
+    let demo = Demo::start();
+    let place = |host: usize| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 100 + host as u8), 5060);
     let good = place(0);
     let cases = cases();
     let trunk = |name: &str, at: SocketAddrV4, prefix: &str| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": [prefix]});
@@ -143,7 +143,7 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
 /// The first carrier plays something, and fails; the second one answers with another codec. Many phones listen to the first answer alone.
 #[test]
 fn a_second_carrier_with_another_codec_is_heard_after_the_first_one_has_played() {
-    let demo = Demo::start(116);
+    let demo = Demo::start();
     let at = |host| SocketAddrV4::new(Ipv4Addr::new(127, 0, 116, host), 5060);
     let (first, second, number) = (at(91), at(92), "+442071234567");
     let trunk = |name: &str, at: SocketAddrV4, prefix: &str| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": [prefix]});
@@ -173,8 +173,8 @@ fn a_second_carrier_with_another_codec_is_heard_after_the_first_one_has_played()
 
 #[test]
 fn when_no_carrier_is_left_the_caller_knows_at_once() {
-    let demo = Demo::start(117);
-    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, 117, 91), 5060);
+    let demo = Demo::start();
+    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
     let config = json!({"trunks": [{"name": "only", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}]});
     let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
@@ -198,6 +198,5 @@ fn when_no_carrier_is_left_the_caller_knows_at_once() {
         "after the last carrier's refusal the caller knew after {:?}, at worst {:?}",
         took[10], took[19]
     );
-    // 10 ms are meant; the machine may be busy.
-    assert!(took[10] < Duration::from_millis(200), "{took:?}");
+    assert!(took[10] < timing::limit(Duration::from_millis(200)), "{took:?}");
 }

@@ -11,8 +11,6 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::sync::Arc;
 
-const NET: u8 = 70;
-
 /// TLS that trusts this certificate alone.
 fn tls(stream: TcpStream, certificate: &Path, name: &str) -> Box<dyn Stream> {
     let mut trusted = RootCertStore::empty();
@@ -47,10 +45,10 @@ fn call_each_other(browser: &mut Phone, desk: &mut Phone) {
 
 #[test]
 fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure() {
-    let demo = Demo::start(NET);
+    let demo = Demo::start();
     let folder = demo.dir.join("n1");
     certificate(&folder, "pbx.example", demo.sip(1));
-    let demo = with_its_certificate(demo, NET);
+    let demo = with_its_certificate(demo);
 
     let (a, b, c) = (demo.account(), demo.account(), demo.account());
     let mut desk = Phone::registered(&demo, &a, 3);
@@ -82,7 +80,7 @@ fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure()
 
     // The command line trusts whom it is told to trust.
     let asked = |api: &str, trusted: &Path| {
-        let api = format!("{api}://127.0.{NET}.1:8080");
+        let api = format!("{api}://127.0.{}.1:8080", demo.net);
         let ca = format!("SSL_CERT_FILE={}", trusted.display());
         demo.cli_with(&[ca], &["cluster", "status", "--api", &api])
     };

@@ -8,7 +8,7 @@ use crate::support::{SOON, eventually};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-static DEMO: LazyLock<Demo> = LazyLock::new(|| Demo::start(21));
+static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 /// A caller at n1 and a registered phone at n2, that all nodes know.
 fn two_phones() -> (Phone, Phone) {
@@ -398,7 +398,7 @@ fn a_bye_from_a_stranger_who_knows_the_tag_alone_ends_no_call() {
 
 #[test]
 fn whoever_takes_a_call_as_its_node_dies_is_rung_again_and_has_it_then() {
-    let demo = Demo::start(92);
+    let demo = Demo::start();
     let caller = Phone::registered(&demo, &demo.account(), 1);
     // Phones ring before the log has their call, and only what it has outlives a node.
     let Ringing { mut caller, mut out, mut callee, inc: mut ring } = Ringing::begin(&demo, caller, 2);
@@ -415,7 +415,7 @@ fn whoever_takes_a_call_as_its_node_dies_is_rung_again_and_has_it_then() {
 
 #[test]
 fn a_phone_that_rings_when_its_node_dies_is_rung_by_another_one() {
-    let demo = Demo::start(101);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let (mut caller, mut callee) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);

@@ -6,25 +6,25 @@ use crate::support::demo::{Demo, Guarded};
 use crate::support::phone::{Call, Phone};
 use crate::support::proxy::kamailio;
 use crate::support::sipp::{Scenario, Sipp};
+use crate::support::subnet;
 use crate::support::{SOON, eventually, scratch};
 use serde_json::Value;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 use std::process::Stdio;
 
-const NET: u8 = 73;
 const PASSWORD: &str = "trunk-secret-73";
 
-/// The carrier's addresses: the first is dead.
-const DEAD: Ipv4Addr = Ipv4Addr::new(127, 0, NET, 90);
-const CARRIER: Ipv4Addr = Ipv4Addr::new(127, 0, NET, 91);
-const SUBSCRIBER: Ipv4Addr = Ipv4Addr::new(127, 0, NET, 92);
-const DNS: Ipv4Addr = Ipv4Addr::new(127, 0, NET, 53);
+/// Hosts of the test's subnet. The carrier's first address is dead.
+const DEAD: u8 = 90;
+const CARRIER: u8 = 91;
+const SUBSCRIBER: u8 = 92;
+const DNS: u8 = 53;
 
-fn name_server() -> Guarded {
-    let listen = format!("--listen-address={DNS}");
+fn name_server(net: u8) -> Guarded {
+    let listen = format!("--listen-address=127.0.{net}.{DNS}");
     let hosts = [("dead", DEAD), ("live", CARRIER)]
-        .map(|(name, address)| format!("--host-record={name}.carrier.example,{address}"));
+        .map(|(name, host)| format!("--host-record={name}.carrier.example,127.0.{net}.{host}"));
     let arguments = [
         "--keep-in-foreground",
         "--conf-file=/dev/null",
@@ -44,10 +44,11 @@ fn name_server() -> Guarded {
 }
 
 /// Two phones, one outside number, a carrier; nodes that ask that name server.
-fn demo() -> Demo {
-    let dir = scratch(&format!("demo-{NET}"));
+fn demo(net: u8) -> Demo {
+    let dir = scratch(&format!("demo-{net}"));
     let names = dir.join("resolv.conf");
-    std::fs::write(&names, format!("nameserver {DNS}\noptions timeout:1\n")).expect("a list of name servers");
+    std::fs::write(&names, format!("nameserver 127.0.{net}.{DNS}\noptions timeout:1\n"))
+        .expect("a list of name servers");
     let apply = format!(
         "tenants:
   - name: acme
@@ -62,7 +63,7 @@ trunks:
   - name: carrier
     proxy: sip:carrier.example
     auth: {{username: tandem, password: {PASSWORD}}}
-    from: [\"{CARRIER}\"]
+    from: [\"127.0.{net}.{CARRIER}\"]
     prefixes: [\"+\"]
 "
     );
@@ -70,7 +71,7 @@ trunks:
     // A mount of its own hides the machine's list from the nodes alone.
     let script = format!("mount --bind {} /etc/resolv.conf && exec \"$0\" \"$@\"", names.display());
     let settings = ["unshare", "--mount", "sh", "-c", &script].map(str::to_owned).into();
-    Demo::start_as(NET, dir, &settings)
+    Demo::start_as(net, dir, &settings)
 }
 
 /// Who has not registered there is sought at `node`.
@@ -87,14 +88,16 @@ fn carrier(demo: &Demo, at: Ipv4Addr, subscriber: Ipv4Addr, node: SocketAddrV4) 
 
 #[test]
 fn calls_go_out_and_come_in_by_a_carrier_and_outlive_their_node() {
-    let _names = name_server();
-    let demo = demo();
-    let _carrier = carrier(&demo, CARRIER, SUBSCRIBER, demo.sip(2));
+    let net = subnet();
+    let _names = name_server(net);
+    let demo = demo(net);
+    let [proxy, subscriber] = [CARRIER, SUBSCRIBER].map(|host| Ipv4Addr::new(127, 0, net, host));
+    let _carrier = carrier(&demo, proxy, subscriber, demo.sip(2));
     let account = demo.account_of("acme", "101");
     let mut ann = Phone::registered(&demo, &account, 1);
     let outside = demo.account_of("acme", "102");
     let at = |ip| SocketAddrV4::new(ip, 5060);
-    let mut outside = Phone::at(&outside, at(SUBSCRIBER), at(CARRIER));
+    let mut outside = Phone::at(&outside, at(subscriber), at(proxy));
 
     let mut out = eventually(SOON, "the carrier is found", || {
         let mut out = ann.call("0049301234567");
@@ -141,9 +144,8 @@ fn calls_go_out_and_come_in_by_a_carrier_and_outlive_their_node() {
 
 #[test]
 fn a_carrier_knows_where_the_switch_is_also_after_the_node_that_said_so_died() {
-    const OTHER: u8 = 107;
-    let [at, subscriber, nowhere] = [91, 92, 99].map(|host| Ipv4Addr::new(127, 0, OTHER, host));
-    let demo = Demo::start(OTHER);
+    let demo = Demo::start();
+    let [at, subscriber, nowhere] = [91, 92, 99].map(|host| Ipv4Addr::new(127, 0, demo.net, host));
     let _carrier = carrier(&demo, at, subscriber, SocketAddrV4::new(nowhere, 5060));
     let config = serde_json::json!({
         "trunks": [{"name": "carrier", "proxy": format!("sip:{at}"), "from": [at],
@@ -182,9 +184,8 @@ fn a_carrier_knows_where_the_switch_is_also_after_the_node_that_said_so_died() {
 
 #[test]
 fn a_carrier_has_so_many_channels_and_is_asked_whether_it_is_there() {
-    const OTHER: u8 = 95;
-    let demo = Demo::start(OTHER);
-    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, OTHER, host), 5060));
+    let demo = Demo::start();
+    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
     let [first, second] = carriers;
     let config = serde_json::json!({
         "trunks": [
@@ -233,9 +234,8 @@ fn a_carrier_has_so_many_channels_and_is_asked_whether_it_is_there() {
 
 #[test]
 fn calls_at_once_at_three_nodes_pass_no_carriers_channels() {
-    const OTHER: u8 = 118;
-    let demo = Demo::start(OTHER);
-    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, OTHER, host), 5060));
+    let demo = Demo::start();
+    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
     let config = serde_json::json!({"trunks": [
         {"name": "a", "proxy": format!("sip:{}", carriers[0]), "prefixes": ["+"], "channels": 4},
         {"name": "b", "proxy": format!("sip:{}", carriers[1]), "prefixes": ["+"], "channels": 6},
@@ -271,9 +271,8 @@ fn calls_at_once_at_three_nodes_pass_no_carriers_channels() {
 
 #[test]
 fn help_is_called_at_the_last_node_and_recorded_when_the_others_are_back() {
-    const ALONE: u8 = 97;
-    let demo = Demo::start(ALONE);
-    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, ALONE, 91), 5060);
+    let demo = Demo::start();
+    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
     let config = serde_json::json!({
         "trunks": [{"name": "a", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "emergency": ["999"]}}],
@@ -311,9 +310,8 @@ fn help_is_called_at_the_last_node_and_recorded_when_the_others_are_back() {
 
 #[test]
 fn a_carrier_that_refuses_most_calls_comes_last_at_all_nodes() {
-    const OTHER: u8 = 110;
-    let demo = Demo::start(OTHER);
-    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, OTHER, host), 5060));
+    let demo = Demo::start();
+    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
     let trunk = |name: &str, at: SocketAddrV4| serde_json::json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": ["+"]});
     let config = serde_json::json!({
         "trunks": [trunk("a", carriers[0]), trunk("b", carriers[1])],

@@ -4,12 +4,13 @@ use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::End;
 use crate::support::talk::Talk;
+use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
 
 #[test]
 fn a_call_that_rings_at_a_colleagues_is_taken_by_a_code() {
-    let demo = Demo::start(89);
+    let demo = Demo::start();
     let accounts = [demo.account(), demo.account(), demo.account()];
     let [a, b, c] = &accounts;
     let team: Vec<_> = [b, c].map(|one| serde_json::json!({"number": one.number, "group": "sales"})).to_vec();
@@ -39,7 +40,7 @@ fn a_call_that_rings_at_a_colleagues_is_taken_by_a_code() {
 
 #[test]
 fn a_parked_caller_is_fetched_from_another_phone() {
-    let demo = Demo::start(90);
+    let demo = Demo::start();
     let accounts = [demo.account(), demo.account(), demo.account()];
     let [a, b, _] = &accounts;
     let [ann, ben, mut carla] =
@@ -71,7 +72,7 @@ fn a_parked_caller_is_fetched_from_another_phone() {
 
 #[test]
 fn a_call_goes_on_at_another_phone_of_the_same_person() {
-    let demo = Demo::start(139);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let (ann, desk) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);
@@ -92,7 +93,7 @@ fn a_call_goes_on_at_another_phone_of_the_same_person() {
         (heard.join().expect("a listener"), moved)
     });
     println!("{silence:?} of silence");
-    assert!(!silence.is_zero() && silence < Duration::from_millis(1_500), "{silence:?}");
+    assert!(!silence.is_zero() && silence < timing::limit(Duration::from_millis(1_500)), "{silence:?}");
     desk.ended(&inc);
 
     // Whoever called may do the same.

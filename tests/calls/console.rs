@@ -3,13 +3,14 @@
 use crate::support::baresip::Baresip;
 use crate::support::browser::Browser;
 use crate::support::demo::{Account, Demo, Guarded, tandem};
+use crate::support::subnet;
+use crate::support::timing;
 use crate::support::tone::Recording;
 use crate::support::{SOON, eventually, scratch};
 use serde_json::{Value, json};
 use std::process::Stdio;
 use std::time::Duration;
 
-const NET: u8 = 119;
 const BROWSERS: f64 = 500.0;
 const DESKS: f64 = 1300.0;
 /// The tone of the prompt `beep`.
@@ -25,11 +26,11 @@ struct Talk {
 }
 
 impl Talk {
-    fn begin(net: u8, node: u8) -> Talk {
-        let demo = Demo::start(net);
+    fn begin(node: u8) -> Talk {
+        let demo = Demo::start();
         let (ann, ben) = (demo.account(), demo.account());
         let desk = Baresip::start(&ben, demo.host(), demo.sip(node), DESKS);
-        let mut browser = Browser::start(&net.to_string(), BROWSERS);
+        let mut browser = Browser::start(&demo.net.to_string(), BROWSERS);
         browser.log_in(&demo, 1, &ann);
         browser.sees("Ready");
         demo.await_registrations(node, &ann, 1);
@@ -62,7 +63,7 @@ impl Talk {
 
 #[test]
 fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
-    let mut talk = Talk::begin(NET, 3);
+    let mut talk = Talk::begin(3);
     talk.rings_and_is_answered();
     talk.both_hear();
 
@@ -88,7 +89,7 @@ fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
 
 #[test]
 fn a_page_that_is_loaded_anew_takes_its_call_back_and_nobody_hangs_up() {
-    let mut talk = Talk::begin(NET + 1, 2);
+    let mut talk = Talk::begin(2);
     talk.rings_and_is_answered();
     talk.both_hear();
     talk.browser.does("reload");
@@ -111,8 +112,9 @@ fn a_page_that_is_loaded_anew_takes_its_call_back_and_nobody_hangs_up() {
 
 #[test]
 fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
-    let mut talk = Talk::begin(NET + 2, 2);
-    talk.browser.order(&json!({"do": "another tab", "url": "http://127.0.121.1:8080"}));
+    let mut talk = Talk::begin(2);
+    talk.browser
+        .order(&json!({"do": "another tab", "url": format!("http://127.0.{}.1:8080", talk.demo.net)}));
     talk.browser.sees("Ready");
 
     // The second tab answers, and goes on when the first is closed.
@@ -139,7 +141,7 @@ fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
 
 #[test]
 fn every_page_is_there_for_whoever_may_see_it_and_can_be_read_by_all() {
-    let demo = Demo::start(NET + 3);
+    let demo = Demo::start();
     let tenant = &demo.accounts()[0].tenant;
     let user = |role: &str| json!({"email": format!("{role}@{tenant}.example"), "name": role, "role": role, "extension": "101"});
     let people = json!({"tenants": [{"name": tenant, "users": [user("user"), user("supervisor"), user("tenant_admin")]}],
@@ -150,7 +152,7 @@ fn every_page_is_there_for_whoever_may_see_it_and_can_be_read_by_all() {
     for who in ["user", "supervisor", "tenant_admin", "ops"] {
         let email =
             if who == "ops" { "ops@example.net".to_owned() } else { format!("{who}@{tenant}.example") };
-        let mut browser = Browser::start(&format!("122-{who}"), BROWSERS);
+        let mut browser = Browser::start(&format!("roles-{who}"), BROWSERS);
         browser.log_in_as(&demo, 1, &json!({"user": email, "once": true}));
         browser.sees("Log out");
         let found = browser.order(&json!({"do": "walk"}));
@@ -167,11 +169,11 @@ fn every_page_is_there_for_whoever_may_see_it_and_can_be_read_by_all() {
 
 #[test]
 fn a_new_customer_has_two_phones_that_ring() {
-    let demo = Demo::start(NET + 6);
+    let demo = Demo::start();
     let people = json!({"users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}]});
     let (code, text) = demo.ask(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
-    let mut operator = Browser::start("125-ops", BROWSERS);
+    let mut operator = Browser::start("operator", BROWSERS);
     operator.log_in_as(&demo, 1, &json!({"user": "ops@example.net", "once": true}));
     operator.order(&json!({"do": "follow", "name": "New customer"}));
     for (label, text) in
@@ -183,7 +185,7 @@ fn a_new_customer_has_two_phones_that_ring() {
     let mut phones = ["Peter", "Milton"].map(|name| {
         let link = operator.order(&json!({"do": "address", "name": format!("The phone of {name}")}));
         let mut browser =
-            Browser::start(&format!("125-{name}"), if name == "Peter" { BROWSERS } else { DESKS });
+            Browser::start(&format!("user-{name}"), if name == "Peter" { BROWSERS } else { DESKS });
         browser.order(&json!({"do": "open", "url": link}));
         browser.sees("Ready");
         browser
@@ -213,8 +215,8 @@ fn silence_ms(browser: &mut Browser) -> u32 {
 
 #[test]
 fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
-    let demo = Demo::with_people(NET + 5);
-    let mut browser = Browser::start("124", BROWSERS);
+    let demo = Demo::with_people();
+    let mut browser = Browser::start("demo", BROWSERS);
     browser.log_in_as(&demo, 1, &json!({"user": "you@demo.example", "once": true}));
     browser.click("Answer");
     browser.sees("Talks");
@@ -223,7 +225,7 @@ fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
     browser.order(&json!({"do": "follow", "name": "Break it"}));
     browser.click("Pull the plug of the call's node");
     let silence = silence_ms(&mut browser);
-    assert!(silence < 5_000, "{silence} ms");
+    assert!(u128::from(silence) < timing::limit(Duration::from_secs(5)).as_millis(), "{silence} ms");
     // From another node, for the one that served it is down.
     browser.click("Load this page anew in the middle of a sentence");
     browser.sees("Talks");
@@ -242,8 +244,8 @@ fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
 
 #[test]
 fn the_demos_people_spend_a_pound_a_thief_spends_nothing_and_a_school_answers() {
-    let demo = Demo::with_people(NET + 8);
-    let mut browser = Browser::start("127", BROWSERS);
+    let demo = Demo::with_people();
+    let mut browser = Browser::start("shows", BROWSERS);
     browser.log_in_as(&demo, 2, &json!({"user": "you@demo.example", "once": true}));
     browser.click("Answer");
     browser.sees("Talks");
@@ -282,7 +284,7 @@ fn the_demos_people_spend_a_pound_a_thief_spends_nothing_and_a_school_answers() 
 
 #[test]
 fn an_operator_sees_what_a_price_list_changes_before_it_counts() {
-    let demo = Demo::start(NET + 9);
+    let demo = Demo::start();
     let config = json!({
         "users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}],
         "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.10"}]}],
@@ -291,7 +293,7 @@ fn an_operator_sees_what_a_price_list_changes_before_it_counts() {
     assert_eq!(code, 200, "{text}");
     let list = scratch("prices").join("august.csv");
     std::fs::write(&list, "prefix,rate\n49,0.12\n44,0.01\n").expect("a file");
-    let mut browser = Browser::start("128", BROWSERS);
+    let mut browser = Browser::start("rates", BROWSERS);
     browser.log_in_as(&demo, 1, &json!({"user": "ops@example.net", "once": true}));
     browser.order(&json!({"do": "follow", "name": "Rate decks"}));
     browser.click("Open");
@@ -307,17 +309,19 @@ fn an_operator_sees_what_a_price_list_changes_before_it_counts() {
 
 #[test]
 fn a_public_demo_is_opened_by_its_link_over_https() {
-    let dir = scratch("demo-129");
+    let net = subnet();
+    let (dir, subnet, public) =
+        (scratch(&format!("demo-{net}")), format!("127.0.{net}"), format!("127.0.{net}.9"));
     let (screen, shown) = (dir.join("screen"), dir.join("demo").display().to_string());
     let out = std::fs::File::create(&screen).expect("a file");
-    let arguments = ["demo", "--dir", &shown, "--subnet", "127.0.129", "--public", "127.0.129.9"];
+    let arguments = ["demo", "--dir", &shown, "--subnet", &subnet, "--public", &public];
     let _demo = Guarded::start(&tandem(), &arguments, out.into(), Stdio::inherit());
     let link = eventually(Duration::from_secs(60), "the link", || {
         let text = std::fs::read_to_string(&screen).ok()?;
         Some(text.lines().find_map(|line| line.strip_prefix("console"))?.trim().to_owned())
     });
-    assert!(link.starts_with("https://127.0.129.9:8080/#link="), "{link}");
-    let mut browser = Browser::start("129", BROWSERS);
+    assert!(link.starts_with(&format!("https://{public}:8080/#link=")), "{link}");
+    let mut browser = Browser::start("public", BROWSERS);
     browser.order(&json!({"do": "open", "url": link}));
     browser.click("Answer");
     browser.sees("Talks");
@@ -332,7 +336,7 @@ fn a_public_demo_is_opened_by_its_link_over_https() {
 
 #[test]
 fn who_leads_a_conference_invites_mutes_and_sends_away_and_hears_it_later() {
-    let demo = Demo::start(148);
+    let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let admin =
         json!({"email": "ann@acme.example", "name": "Ann", "role": "tenant_admin", "extension": a.number});
@@ -342,7 +346,7 @@ fn who_leads_a_conference_invites_mutes_and_sends_away_and_hears_it_later() {
     assert_eq!(code, 200, "{text}");
     let ben = Baresip::start(&b, demo.host(), demo.sip(2), DESKS);
     demo.await_registrations(1, &b, 1);
-    let mut browser = Browser::start("148", BROWSERS);
+    let mut browser = Browser::start("conference", BROWSERS);
     browser.log_in_as(&demo, 1, &json!({"user": "ann@acme.example", "once": true}));
     browser.order(&json!({"do": "follow", "name": "Conferences"}));
     browser.type_in("Invite somebody into board", &b.number);

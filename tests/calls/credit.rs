@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 
 /// A demo whose first tenant has this balance, and the carrier's address. Germany costs 0.10 for each minute that begins, Great Britain
 /// 0.01 for each second.
-fn paying(net: u8, balance: &str) -> (Demo, SocketAddrV4) {
-    let demo = Demo::start(net);
-    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, net, 91), 5060);
+fn paying(balance: &str) -> (Demo, SocketAddrV4) {
+    let demo = Demo::start();
+    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
     let config = json!({
         "rate_decks": [{"name": "retail", "currency": "USD", "rates": [
             {"prefix": "+49", "per_minute": "0.10", "increments": "60/60"},
@@ -44,7 +44,7 @@ fn cdrs(demo: &Demo) -> Vec<Value> {
 
 #[test]
 fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
-    let (demo, carrier) = paying(102, "1.00");
+    let (demo, carrier) = paying("1.00");
     let scenario = Scenario {
         name: "phone_answers",
         local: carrier,
@@ -113,7 +113,7 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
 
 #[test]
 fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
-    let (demo, carrier) = paying(104, "100.00");
+    let (demo, carrier) = paying("100.00");
     let (thief, colleague) = (demo.account(), demo.account());
     let mut phones = [1, 2, 3].map(|node| Phone::registered(&demo, &thief, node));
     let mut colleague_phone = Phone::registered(&demo, &colleague, 1);
@@ -167,7 +167,7 @@ fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
 
 #[test]
 fn a_call_ends_with_the_money_also_at_another_node() {
-    let (demo, carrier) = paying(103, "0.12");
+    let (demo, carrier) = paying("0.12");
     let (ann, ben) = (demo.account(), demo.account());
     let (mut ann, mut ben) = (Phone::registered(&demo, &ann, 1), Phone::registered(&demo, &ben, 2));
     let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
@@ -200,7 +200,7 @@ fn a_call_ends_with_the_money_also_at_another_node() {
 
 #[test]
 fn a_resellers_own_account_pays_for_its_customers_calls_by_its_own_prices() {
-    let (demo, carrier) = paying(109, "1.00");
+    let (demo, carrier) = paying("1.00");
     let config = json!({
         "rate_decks": [{"name": "wholesale", "currency": "USD", "rates": [
             {"prefix": "+49", "per_minute": "0.04", "increments": "60/60"},
@@ -236,7 +236,7 @@ fn a_resellers_own_account_pays_for_its_customers_calls_by_its_own_prices() {
 
 #[test]
 fn calls_of_a_wrong_list_are_rated_anew_and_the_difference_is_given_back_once() {
-    let (demo, carrier) = paying(115, "10.00");
+    let (demo, carrier) = paying("10.00");
     let account = demo.account();
     let mut ann = Phone::registered(&demo, &account, 1);
     let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));

@@ -6,7 +6,6 @@ use crate::support::phone::Phone;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-const NET: u8 = 123;
 const MAC: &str = "001565aabbcc";
 
 fn ask(demo: &Demo, method: &str, path: &str, body: &Value) -> Value {
@@ -25,7 +24,7 @@ fn fetched(demo: &Demo, node: u8, url: &str) -> String {
 
 #[test]
 fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_that() {
-    let demo = Demo::start(NET);
+    let demo = Demo::start();
     let ann = demo.account();
     let device = |secret: &str| json!({"vendor": "yealink", "model": "t54w", "extension": ann.number, "secret": secret});
     let path = format!("/v1/tenants/{}/devices/{MAC}", ann.tenant);
@@ -39,7 +38,7 @@ fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_
     phone.login = MAC.to_owned();
     phone.registers_with.push(("User-Agent", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc"));
     assert_eq!(phone.register().status(), Some(200));
-    let mut other = Phone::at(&ann, "127.0.123.77:5060".parse().expect("an address"), demo.sip(2));
+    let mut other = Phone::at(&ann, std::net::SocketAddrV4::new(demo.host(), 5060), demo.sip(2));
     assert_eq!(other.register().status(), Some(200));
 
     ask(&demo, "PUT", &path, &device(&two));
@@ -73,7 +72,7 @@ fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_
 #[cfg(feature = "faults")]
 #[test]
 fn what_was_made_a_moment_ago_is_known_at_a_node_that_lags() {
-    let demo = Demo::start(126);
+    let demo = Demo::start();
     let leader = crate::support::eventually(SOON, "a leader", || demo.leader(1));
     let behind = leader % 3 + 1;
     assert_eq!(demo.fault(leader, &format!("delay n{behind} 100")), "done");

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tandem_phones::digest::{Algorithm, Challenge, Credentials};
 
-static DEMO: LazyLock<Demo> = LazyLock::new(|| Demo::start(29));
+static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 /// A request outside of a dialog, from the phone's user to itself.
 fn request(phone: &Phone, method: &str, uri: &str, cseq: &str) -> Message {

@@ -72,12 +72,12 @@ fn await_letter(demo: &Demo, tenant: &str) -> Value {
 
 #[test]
 fn a_letter_goes_by_t38_and_comes_as_a_message_and_by_e_mail() {
-    between_tenants(&Demo::start(149), "T.38");
+    between_tenants(&Demo::start(), "T.38");
 }
 
 #[test]
 fn a_letter_goes_by_sound_where_the_receiver_wants_no_t38() {
-    between_tenants(&Demo::start(153), "G.711");
+    between_tenants(&Demo::start(), "G.711");
 }
 
 fn between_tenants(demo: &Demo, by: &str) {
@@ -106,7 +106,7 @@ fn between_tenants(demo: &Demo, by: &str) {
     let mails = eventually(Duration::from_secs(30), "the mail", || {
         Some(server.mails()).filter(|mails| !mails.is_empty())
     });
-    assert_eq!(header(&mails[0], "To"), "office@globex.example");
+    assert_eq!(header(&mails[0], "To"), "<office@globex.example>");
     assert!(
         mails[0].contains("Content-Type: application/pdf") && mails[0].contains("JVBERi0"),
         "{}",
@@ -157,7 +157,7 @@ fn carry_badly(from: &UdpSocket, to: &UdpSocket, is_over: &AtomicBool) {
 
 #[test]
 fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_session() {
-    let demo = Demo::start(154);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     take_faxes(&demo, &json!({"of": b.number}));
     let (mut called, mut calling) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 1));
@@ -195,7 +195,7 @@ fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_sessi
 
 #[test]
 fn a_step_that_wants_no_t38_refuses_it_and_the_call_goes_on() {
-    let demo = Demo::start(151);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     take_faxes(&demo, &json!({"of": b.number, "g711_only": true}));
     let mut machine = Phone::registered(&demo, &a, 1);

@@ -7,11 +7,11 @@ use crate::support::{SOON, eventually, web};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 
 #[test]
 fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
-    let demo = Demo::start(108);
+    let demo = Demo::start();
     let is_away = Arc::new(AtomicBool::new(false));
     let away = Arc::clone(&is_away);
     let (at, asked) =
@@ -69,8 +69,57 @@ fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
 }
 
 #[test]
+fn neither_a_redirect_nor_another_feeds_silent_server_loses_or_delays_a_cdr() {
+    let demo = Demo::start();
+    let status = Arc::new(AtomicU16::new(301));
+    let redirect = Arc::clone(&status);
+    let (at, asked) = web::serve(move |request| match request.request_line() {
+        "POST /old" => (redirect.load(Ordering::SeqCst), "/new".to_owned()),
+        _ => (200, "{}".to_owned()),
+    });
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let feed = |name, url| json!({"name": name, "url": url, "secret": "a-secret-of-the-provider"});
+    let silent_url = format!("http://{}/", silent.local_addr().expect("an address"));
+    demo.apply(
+        &json!({"cdr_feeds": [feed("billing", format!("http://{at}/old")), feed("silent", silent_url)]}),
+    );
+    let mut phone = Phone::registered(&demo, &demo.account(), 1);
+    let mut call = phone.call("555");
+    phone.expect(&mut call, 404);
+
+    // Each retry comes while the silent feed's request is still open: that has 20 s.
+    for next in [302, 308] {
+        assert_eq!(asked.recv_timeout(SOON).expect("the CDR is posted").request_line(), "POST /old");
+        status.store(next, Ordering::SeqCst);
+    }
+    let warning = eventually(SOON, "the doctor's warning", || demo.finding(1, demo.leader(1)?, "CDR feeds"));
+    assert!(warning.1.contains(&format!("redirects to http://{at}/new")), "{warning:?}");
+    let [first, second] = [(); 2].map(|()| asked.recv_timeout(SOON).expect("the CDR is posted"));
+    assert_eq!((first.request_line(), second.request_line()), ("POST /old", "POST /new"));
+    assert!(second.body.contains("\"555\"") && second.body == first.body, "{second:?}");
+}
+
+#[test]
+fn the_command_line_reports_a_redirect_that_would_lose_its_request() {
+    let (at, _asked) = web::serve(|request| match request.request_line() {
+        "GET /new" => (200, r#"{"changes": [], "dry_run": false}"#.to_owned()),
+        _ => (302, "/new".to_owned()),
+    });
+    let file = crate::support::scratch("redirected-apply").join("apply.yaml");
+    std::fs::write(&file, "tenants: [{name: acme, domain: acme.example}]").expect("a file");
+    let mut apply = std::process::Command::new(crate::support::demo::tandem());
+    apply.args(["apply", "--api", &format!("http://{at}"), "-f"]).arg(file).env("TANDEM_TOKEN", "any");
+    let output = apply.output().expect("tandem runs");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        output.status.code() == Some(1) && error.contains(&format!("redirects to http://{at}/new")),
+        "{error}"
+    );
+}
+
+#[test]
 fn each_node_writes_every_cdr_into_files_once() {
-    let demo = Demo::start(114);
+    let demo = Demo::start();
     let feed = json!({"cdr_feeds": [{"name": "files", "format": "csv"}]});
     let (code, text) = demo.ask(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");

@@ -8,7 +8,7 @@ use serde_json::Value;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-static DEMO: LazyLock<Demo> = LazyLock::new(|| Demo::start(34));
+static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 /// What this node lists of an extension's phones.
 fn listed(demo: &Demo, node: u8, account: &Account) -> Vec<Value> {
@@ -110,7 +110,7 @@ fn a_phone_on_udp_that_does_not_answer_is_unreachable_stays_registered_and_is_fo
 
 #[test]
 fn a_phone_of_a_lost_node_is_called_at_its_address_and_one_on_a_connection_is_gone() {
-    let demo = Demo::start(35);
+    let demo = Demo::start();
     let (account, other) = (demo.account(), demo.account());
     let mut phone = Phone::registered(&demo, &account, 3);
     let mut connected = Phone::over_tcp(&demo, &account, 3);

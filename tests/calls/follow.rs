@@ -7,7 +7,7 @@ use std::time::Duration;
 
 #[test]
 fn a_person_hears_who_calls_before_he_takes_the_call() {
-    let demo = Demo::start(87);
+    let demo = Demo::start();
     let (a, b, c) = (demo.account(), demo.account(), demo.account());
     let flow = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "find"}}], "flows": [
         {"name": "find", "start": "find", "steps": {

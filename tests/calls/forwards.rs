@@ -5,7 +5,7 @@ use crate::support::phone::Phone;
 
 #[test]
 fn calls_go_where_the_person_who_is_called_has_said() {
-    let demo = Demo::start(133);
+    let demo = Demo::start();
     let accounts = [demo.account(), demo.account(), demo.account()];
     let [a, b, c] = &accounts;
     let [mut ann, mut ben, mut carla] =
@@ -76,7 +76,7 @@ fn calls_go_where_the_person_who_is_called_has_said() {
 
 #[test]
 fn a_person_has_numbers_by_two_keys_speaks_to_phones_that_answer_and_calls_what_he_may() {
-    let demo = Demo::start(140);
+    let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let (mut ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);
@@ -112,7 +112,7 @@ fn a_person_has_numbers_by_two_keys_speaks_to_phones_that_answer_and_calls_what_
 
 #[test]
 fn what_a_plan_sells_is_not_had_by_a_code_a_forward_or_a_number_without_that_plan() {
-    let demo = Demo::start(166);
+    let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let (mut ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 1));
     let configure = |plans: &[&str]| {

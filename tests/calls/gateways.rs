@@ -13,7 +13,7 @@ const VERSIONS: &str = "id(int,auto) table_name(string) table_version(int)\n1:ua
 
 #[test]
 fn a_client_that_knows_md5_alone_registers() {
-    let demo = Demo::start(72);
+    let demo = Demo::start();
     let account = demo.account();
     let (number, domain, password) = (&account.number, &account.domain, &account.password);
     let proxy = format!("sip\\:{}", demo.sip(1).to_string().replace(':', "\\:"));

@@ -37,7 +37,7 @@ fn books(demo: &Demo) -> Vec<String> {
 
 #[test]
 fn a_forwarded_call_has_both_its_charges_at_each_level_also_when_its_node_dies() {
-    let demo = Demo::start(159);
+    let demo = Demo::start();
     let mut outside = carrier(&demo, config("1.00", "0.05", "60/60"));
     let forward = json!({"forward": {"always": "+4930123"}}).to_string();
     assert_eq!(demo.ask(1, "PUT", "/v1/tenants/acme/reach/101", &forward).expect("the node answers").0, 200);
@@ -64,7 +64,7 @@ fn a_forwarded_call_has_both_its_charges_at_each_level_also_when_its_node_dies()
 
 #[test]
 fn a_call_ends_with_the_money_of_its_number_and_a_number_without_a_price_is_still_reached() {
-    let demo = Demo::start(160);
+    let demo = Demo::start();
     let mut outside = carrier(&demo, config("0.03", "0.60", "1/1"));
     let mut ann = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
     let mut out = outside.call_untried(TOLL_FREE);
@@ -86,7 +86,7 @@ fn a_call_ends_with_the_money_of_its_number_and_a_number_without_a_price_is_stil
 
 #[test]
 fn the_last_money_is_shared_with_a_forward_and_no_guard_turns_callers_away() {
-    let demo = Demo::start(165);
+    let demo = Demo::start();
     let mut outside = carrier(&demo, config("0.50", "0.60", "1/1"));
     let mut ann = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
     let mut out = outside.call_untried(TOLL_FREE);

@@ -5,6 +5,7 @@
 use crate::support::demo::{self, Demo};
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::Phone;
+use crate::support::subnet;
 use crate::support::{SOON, eventually};
 use jiff::civil::Time;
 use jiff::{SignedDuration, ToSpan, Zoned};
@@ -25,12 +26,12 @@ fn until_the_month_ends() -> SignedDuration {
 
 #[test]
 fn a_month_has_one_invoice_with_its_calls_and_plans() {
-    const NET: u8 = 106;
+    let net = subnet();
     let server = MailServer::start("invoices");
     let ahead = until_the_month_ends().as_secs() - i64::try_from(LEFT.as_secs()).expect("seconds");
     let begun = Instant::now();
-    let demo = Demo::start_anew_as(NET, &demo::clock_off(&format!("{ahead:+}s")));
-    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, 91), 5060);
+    let demo = Demo::start_anew_as(net, &demo::clock_off(&format!("{ahead:+}s")));
+    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, net, 91), 5060);
     let config = json!({
         "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "books@provider.example"}],
         "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+44", "per_minute": "0.60", "connect": "0.05"}]}],
@@ -98,7 +99,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
         assert!(text.contains(said), "{said} in {text}");
     }
     let mail = eventually(3 * SOON, "the mail", || server.mails().into_iter().next());
-    assert_eq!((header(&mail, "To"), header(&mail, "Subject")), ("ann@acme.example", "Invoice 00000001"));
+    assert_eq!((header(&mail, "To"), header(&mail, "Subject")), ("<ann@acme.example>", "Invoice 00000001"));
     assert!(mail.contains("Content-Type: application/pdf") && mail.contains("JVBER"), "{mail}");
     assert_eq!(demo.items(asked, "/v1/invoices").len(), 1);
 }

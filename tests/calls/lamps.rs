@@ -2,6 +2,7 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
+use crate::support::timing;
 use std::time::{Duration, Instant};
 
 const FREE: &str = "<state>terminated</state>";
@@ -10,7 +11,7 @@ const TALKS: &str = "<state>confirmed</state>";
 
 #[test]
 fn a_lamp_follows_a_colleague_and_outlives_its_node() {
-    let demo = Demo::start(91);
+    let demo = Demo::start();
     let (a, b, w) = (demo.account(), demo.account(), demo.account());
     let mut watcher = Phone::registered(&demo, &w, 1);
     let (mut ann, mut ben) = (Phone::registered(&demo, &a, 2), Phone::registered(&demo, &b, 3));
@@ -38,7 +39,7 @@ fn a_lamp_follows_a_colleague_and_outlives_its_node() {
     ben.ended(&ring);
     let ended = Instant::now();
     watcher.is_shown(FREE);
-    assert!(ended.elapsed() < Duration::from_secs(3), "{:?}", ended.elapsed());
+    assert!(ended.elapsed() < timing::limit(Duration::from_secs(3)), "{:?}", ended.elapsed());
     let mut refused = ann.call(&b.number);
     let mut ring = ben.rings();
     watcher.is_shown(RINGS);
@@ -66,7 +67,7 @@ fn a_lamp_follows_a_colleague_and_outlives_its_node() {
 
 #[test]
 fn a_text_waits_for_a_phone_that_is_away() {
-    let demo = Demo::start(96);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let mut ann = Phone::registered(&demo, &a, 1);
     assert_eq!(ann.write_to(&b.number, "Lunch?").status(), Some(202));
@@ -83,7 +84,7 @@ fn a_text_waits_for_a_phone_that_is_away() {
 
 #[test]
 fn the_lamp_of_a_code_shows_its_setting() {
-    let demo = Demo::start(156);
+    let demo = Demo::start();
     for (on, off) in
         [("*41", "*41"), ("*42101", "*42"), ("*48101", "*48101"), ("*60730", "*6"), ("*71*101", "*71*")]
     {

@@ -4,12 +4,16 @@
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
 use crate::support::mails::{MailServer, header};
-use crate::support::{eventually, menu, tone};
+use crate::support::phone::{Call, Phone};
+use crate::support::rtp::End;
+use crate::support::{SOON, eventually, menu, tone};
+use serde_json::json;
+use std::net::TcpListener;
 use std::time::Duration;
 
 #[test]
 fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
-    let demo = Demo::start(88);
+    let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
     menu::serve(&demo, &desk.number);
     let server = MailServer::start("mails");
@@ -45,7 +49,7 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
         Some(server.mails()).filter(|mails| mails.len() >= 2)
     });
     assert_eq!(header(&mails[0], "Message-ID"), header(&mails[1], "Message-ID"));
-    assert_eq!(header(&mails[1], "To"), "ann@acme.example");
+    assert_eq!(header(&mails[1], "To"), "<ann@acme.example>");
     assert!(
         header(&mails[1], "Subject").starts_with(&format!("Message from acme {}", a.number)),
         "{}",
@@ -58,4 +62,38 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
     };
     eventually(Duration::from_secs(20), "it is done", || sent().any(|sent| sent >= 1.0).then_some(()));
     assert_eq!(demo.items(other, "/v1/tenants/acme/messages").len(), 1, "the message itself stays");
+}
+
+#[test]
+fn a_silent_relay_is_passed_over_and_tried_last() {
+    let demo = Demo::start();
+    let (desk, a) = (demo.account(), demo.account());
+    let (silent, server) =
+        (TcpListener::bind("127.0.0.1:0").expect("a port"), MailServer::start("second-relay"));
+    let relay = |name, port| json!({"name": name, "server": format!("smtp://127.0.0.1:{port}"), "from": "vm@provider.example"});
+    demo.apply(&json!({
+        "mail_relays": [relay("first", silent.local_addr().expect("an address").port()), relay("second", server.port)],
+        "tenants": [{"name": "acme", "extensions": [{"number": desk.number, "email": "ann@acme.example"}],
+            "numbers": [{"number": "600", "to": {"flow": "box"}}],
+            "flows": [{"name": "box", "start": "box", "steps": {"box": {"voicemail": {"of": desk.number}}}}]}],
+    }));
+    let mut caller = Phone::registered(&demo, &a, 1);
+    for count in 1..=2 {
+        let mut call = caller.call("600");
+        let answer = caller.expect(&mut call, 200);
+        // Through the greeting, and a few seconds more.
+        End::new(caller.audio(), Call::audio_of(&answer)).speak(Duration::from_secs(9));
+        caller.hang_up(&mut call);
+        eventually(SOON * 4, "the second relay has the mail", || {
+            (server.mails().len() == count).then_some(())
+        });
+    }
+    silent.set_nonblocking(true).expect("a socket");
+    assert_eq!(
+        silent.incoming().map_while(Result::ok).count(),
+        1,
+        "only the first mail waited for the silent relay"
+    );
+    let warning = demo.finding(1, demo.leader(1).expect("a leader"), "e-mail").expect("the doctor's warning");
+    assert!(warning.1.contains("relay first timed out"), "{warning:?}");
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 #[test]
 fn a_caller_hears_the_menu_and_is_put_through_by_a_key() {
-    let demo = Demo::start(75);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     menu::serve(&demo, &b.number);
     let (low, high) = (500.0, 1300.0);
@@ -41,7 +41,7 @@ fn a_caller_hears_the_menu_and_is_put_through_by_a_key() {
 
 #[test]
 fn who_presses_nothing_hears_goodbye_and_the_call_ends() {
-    let demo = Demo::start(76);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     menu::serve(&demo, &b.number);
     let caller = Baresip::start(&a, demo.host(), demo.sip(2), 500.0);
@@ -57,7 +57,7 @@ fn who_presses_nothing_hears_goodbye_and_the_call_ends() {
 
 #[test]
 fn a_tenants_own_prompt_is_heard_without_the_node_that_took_it() {
-    let demo = Demo::start(82);
+    let demo = Demo::start();
     let a = demo.account();
     let flow = r#"{"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "hello"}}], "flows": [
         {"name": "hello", "start": "hours", "steps": {

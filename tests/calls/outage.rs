@@ -33,7 +33,7 @@ fn ends_after_restart(demo: &Demo, nodes: &[u8], talk: &mut Talk) -> (u64, Strin
 
 #[test]
 fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
-    let demo = Demo::start(161);
+    let demo = Demo::start();
     let (mut talk, began) = (paid_call(&demo, 1, "9.00"), Instant::now());
     [2, 3].into_iter().for_each(|node| demo.kill(node));
     sleep(Duration::from_secs(8));
@@ -50,7 +50,7 @@ fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
 
 #[test]
 fn a_call_that_goes_on_over_a_short_stop_of_all_nodes_is_billed_for_its_whole_length() {
-    let demo = Demo::start(168);
+    let demo = Demo::start();
     let (mut talk, began) = (paid_call(&demo, 1, "9.00"), Instant::now());
     demo.kill_guards(&[1, 2, 3]);
     sleep(Duration::from_secs(3));
@@ -68,7 +68,7 @@ fn a_call_that_goes_on_over_a_short_stop_of_all_nodes_is_billed_for_its_whole_le
 
 #[test]
 fn a_call_that_ends_while_all_nodes_are_frozen_is_billed_until_they_froze() {
-    let demo = Demo::start(169);
+    let demo = Demo::start();
     let (mut talk, began) = (paid_call(&demo, 1, "9.00"), Instant::now());
     sleep(Duration::from_secs(3));
     let talked_s = began.elapsed().as_secs();
@@ -96,13 +96,13 @@ fn dies_with(demo: &Demo, nodes: &[u8], kill: impl FnOnce(), outage_s: u64) {
 
 #[test]
 fn a_call_that_dies_with_all_nodes_is_billed_until_then_and_its_carrier_is_told_however_late() {
-    let demo = Demo::start(162);
+    let demo = Demo::start();
     dies_with(&demo, &[1, 2, 3], || demo.kill_guards(&[1, 2, 3]), 66);
 }
 
 #[test]
 fn so_is_one_whose_move_waits_in_the_log_of_a_leader_that_is_left_alone() {
-    let demo = Demo::start(164);
+    let demo = Demo::start();
     let leader = eventually(SOON, "a leader", || demo.leader(1));
     let others: Vec<u8> = (1..=3).filter(|node| *node != leader).collect();
     dies_with(&demo, &others, || others.iter().rev().for_each(|node| demo.kill(*node)), 25);

@@ -11,6 +11,7 @@ use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::{End, Heard, talk};
 use crate::support::talk::Talk;
+use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
 
@@ -68,7 +69,7 @@ fn quiet(calls: &[[End; 2]]) -> u32 {
     for run in 1..=CONTROLS_MAX {
         let gap = longest(&talk(calls, run, TALK), "without a panic");
         println!("longest gap {gap:?} without a panic");
-        if gap <= GAP_MAX {
+        if gap <= timing::limit(GAP_MAX) {
             return run;
         }
         seen.push(gap);
@@ -82,7 +83,10 @@ fn unheard(demo: &Demo, calls: &[[End; 2]], id: &str) {
     let heard = talk_over_panics(demo, calls, run + 1, id);
     let gap = longest(&heard, "over panics");
     println!("longest gap {gap:?} over {PANICS} panics: {heard:?}");
-    assert!(gap <= GAP_MAX, "the panics are heard: {gap:?}, and no more than {GAP_MAX:?} without them");
+    assert!(
+        gap <= timing::limit(GAP_MAX),
+        "the panics are heard: {gap:?}, and no more than {GAP_MAX:?} without them"
+    );
 }
 
 fn ends_in_order(demo: &Demo, mut call: Talk) {
@@ -98,7 +102,7 @@ fn ends_in_order(demo: &Demo, mut call: Talk) {
 
 #[test]
 fn panics_in_a_calls_actor_are_not_heard_in_it_or_in_another_and_it_can_still_be_held_and_ended() {
-    let demo = Demo::start(30);
+    let demo = Demo::start();
     let (panicking, other) = (Talk::begin(&demo, (1, 2)), Talk::begin(&demo, (1, 2)));
     let id = id_of(&demo, &panicking.caller);
     let before = restarts(&demo);
@@ -108,4 +112,43 @@ fn panics_in_a_calls_actor_are_not_heard_in_it_or_in_another_and_it_can_still_be
     assert_eq!(restarts(&demo), before + PANICS, "no other actor restarted");
     ends_in_order(&demo, panicking);
     ends_in_order(&demo, other);
+}
+
+#[test]
+fn each_background_service_is_restarted_after_a_panic_and_works_again() {
+    const SERVICES: [&str; 20] = [
+        "sip-receive",
+        "media-events",
+        "freeze-detection",
+        "service-addresses",
+        "trunk-dns",
+        "trunk-pings",
+        "trunk-registrations",
+        "recordings",
+        "mail",
+        "invoices",
+        "billing-periods",
+        "rate-decks",
+        "subscriptions",
+        "instant-messages",
+        "calendars",
+        "guard",
+        "log-names",
+        "cdr-feeds",
+        "cdr-files",
+        "metrics",
+    ];
+    let demo = Demo::start();
+    let mut before = Talk::begin(&demo, (1, 2));
+    for (node, service) in (1..=3).flat_map(|node| SERVICES.map(|service| (node, service))) {
+        let restarts = format!("tandem_service_restarts_total{{service=\"{service}\"}}");
+        assert_eq!(demo.metric(node, &restarts), Some(0.0), "{service}");
+        assert_eq!(demo.fault(node, &format!("panic service {service}")), "done");
+        eventually(SOON, &restarts, || demo.metric(node, &restarts).filter(|count| *count == 1.0));
+    }
+    let (at, posted) = crate::support::web::serve(|_| (200, "{}".to_owned()));
+    demo.apply(&serde_json::json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/"), "secret": "a-secret-of-the-provider"}]}));
+    before.end();
+    Talk::begin(&demo, (3, 1)).end();
+    assert!(posted.recv_timeout(SOON).expect("the feed posts").body.contains(&before.caller.account.number));
 }

@@ -34,7 +34,7 @@ fn config() -> Value {
 
 #[test]
 fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
-    let demo = Demo::start(157);
+    let demo = Demo::start();
     let mut outside = carrier(&demo, config());
     let [mut ann, mut ben] =
         ["101", "102"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
@@ -108,7 +108,7 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
 
 #[test]
 fn limits_refuse_nothing_that_fits_into_them() {
-    let demo = Demo::start(163);
+    let demo = Demo::start();
     let mut config = config();
     let acme = &mut config["tenants"][0];
     acme["extensions"] = json!([{"number": "101", "calls": 1}, {"number": "103", "pin": "4711", "asks_pin": true, "calls": 1}]);

@@ -7,12 +7,10 @@ use crate::support::phone::Phone;
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddrV4};
 
-const NET: u8 = 113;
-
 #[test]
 fn a_pbx_at_an_address_is_a_trunk_and_while_it_is_down_its_calls_go_elsewhere() {
-    let demo = Demo::start(NET);
-    let at = |host| SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, host), 5060);
+    let demo = Demo::start();
+    let at = |host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060);
     let (carrier, system) = (at(91), at(92));
     let pbx = json!({"address": system.to_string(), "channels": 10, "when_down": "+447700900123"});
     let config = json!({

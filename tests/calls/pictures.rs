@@ -66,7 +66,7 @@ fn agree(
 
 #[test]
 fn pictures_and_a_fax_pass_and_outlive_their_node() {
-    let demo = Demo::start(99);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let (ann, ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);

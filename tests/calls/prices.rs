@@ -37,9 +37,8 @@ fn await_decision(demo: &Demo, nodes: &[u8], expected: &str) {
 
 #[test]
 fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
-    const NET: u8 = 105;
-    let demo = Demo::start(NET);
-    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, NET, host), 5060));
+    let demo = Demo::start();
+    let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
     let trunk = |name: &str, at: SocketAddrV4| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": ["+"], "rate_deck": name});
     let deck = |name: &str| json!({"name": name, "currency": "USD"});
     let config = json!({

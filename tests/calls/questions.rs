@@ -75,7 +75,7 @@ fn files_with(text: &str, folder: &Path) -> Vec<String> {
 
 #[test]
 fn a_student_hears_his_mark_and_his_pin_is_in_no_log() {
-    let demo = Demo::start(86);
+    let demo = Demo::start();
     let a = demo.account();
     let (at, questions) = school();
     serve(&demo, at);

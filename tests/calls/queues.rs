@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// A cluster in which 700 leads to a queue that the last two of these serve.
-fn served(net: u8, settings: &Value) -> (Demo, [Account; 4]) {
-    let demo = Demo::start(net);
+fn served(settings: &Value) -> (Demo, [Account; 4]) {
+    let demo = Demo::start();
     let accounts = [(); 4].map(|()| demo.account());
     let mut queue =
         json!({"name": "support", "agents": [accounts[2].number, accounts[3].number], "wrap_up": "1s"});
@@ -66,7 +66,7 @@ fn takes(agent: &mut Phone) -> Call {
 
 #[test]
 fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order() {
-    let (demo, accounts) = served(131, &json!({}));
+    let (demo, accounts) = served(&json!({}));
     let [a, b, c, d] = &accounts;
     let [mut ann, mut bob, mut carla, mut dave] =
         [(a, 1), (b, 3), (c, 2), (d, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
@@ -116,7 +116,7 @@ fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order(
 
 #[test]
 fn a_caller_keeps_his_place_when_his_node_dies_and_nobody_else_gets_his_agent() {
-    let (demo, accounts) = served(132, &json!({"ring": "5s"}));
+    let (demo, accounts) = served(&json!({"ring": "5s"}));
     let [a, b, c, d] = &accounts;
     let [mut ann, mut bob, mut carla, mut dave] =
         [(a, 1), (b, 2), (c, 2), (d, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
@@ -156,7 +156,7 @@ fn a_caller_keeps_his_place_when_his_node_dies_and_nobody_else_gets_his_agent() 
 
 #[test]
 fn who_finds_no_place_hears_busy_and_nobody_has_answered_him() {
-    let (demo, accounts) = served(134, &json!({"places": 1}));
+    let (demo, accounts) = served(&json!({"places": 1}));
     let [a, b, ..] = &accounts;
     let [mut ann, mut bob] = [(a, 1), (b, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     let mut first = ann.call("700");
@@ -187,7 +187,7 @@ fn presses_1(phone: &Baresip, is_so: impl Fn() -> bool) {
 
 #[test]
 fn who_hangs_up_is_called_when_it_is_his_turn_and_has_his_old_place() {
-    let (demo, accounts) = served(141, &json!({"calls_back": true, "ring": "30s"}));
+    let (demo, accounts) = served(&json!({"calls_back": true, "ring": "30s"}));
     let [a, b, c, _] = &accounts;
     let local = (demo.host(), 5080).into();
     let ann = Baresip::start_at(local, "udp", a, demo.sip(2).into(), 500.0);

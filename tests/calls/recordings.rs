@@ -55,7 +55,7 @@ fn recorded(demo: &Demo, node: u8, count: usize) -> Vec<(Value, [Recording; 2])>
 
 #[test]
 fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
-    let demo = Demo::start(136);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     records(&demo, &a, &json!({}));
     let (ann, bob) = talk(&demo, &a, &b, (1, 2));
@@ -91,7 +91,7 @@ fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
 
 #[test]
 fn who_presses_the_code_has_his_call_recorded_and_pauses_that() {
-    let demo = Demo::start(137);
+    let demo = Demo::start();
     let (a, b, c) = (demo.account(), demo.account(), demo.account());
     records(&demo, &c, &json!({"at_once": 1}));
     let (ann, _bob) = talk(&demo, &a, &b, (1, 3));

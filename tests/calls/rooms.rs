@@ -62,7 +62,7 @@ fn all_hear_each_other(phones: &[(Baresip, f64)]) {
 
 #[test]
 fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
-    let demo = Demo::start(135);
+    let demo = Demo::start();
     let accounts = [(); 3].map(|()| demo.account());
     let [a, b, c] = &accounts;
     let body = json!({"tenants": [{"name": "acme",
@@ -132,7 +132,7 @@ fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
 
 #[test]
 fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_long_as_somebody_is_there() {
-    let demo = Demo::start(147);
+    let demo = Demo::start();
     let accounts = [(); 2].map(|()| demo.account());
     let [a, b] = &accounts;
     let body = json!({"tenants": [{"name": "acme", "recording": {},
@@ -175,7 +175,7 @@ fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_lo
 
 #[test]
 fn a_caller_at_another_node_hears_one_stream_at_a_time_and_a_guesser_of_pins_is_stopped() {
-    let demo = Demo::start(155);
+    let demo = Demo::start();
     let [a, b, c] = [(); 3].map(|()| demo.account());
     let body = json!({"tenants": [{"name": "acme",
         "rooms": [{"name": "board", "pin": "4711", "moderator_pin": "081500", "moderators": [a.number]}],

@@ -2,6 +2,7 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
+use crate::support::subnet;
 use crate::support::{SOON, eventually, scratch};
 use std::net::SocketAddrV4;
 use std::path::Path;
@@ -41,22 +42,16 @@ pub(crate) fn certificate(dir: &Path, name: &str, at: SocketAddrV4) {
 }
 
 /// The demo, whose first node has the certificate that lies beside its config.
-pub(crate) fn with_its_certificate(demo: Demo, net: u8) -> Demo {
-    demo.stop();
-    let file = demo.dir.join("n1/tandem.toml");
-    let config = std::fs::read_to_string(&file).expect("the node's config");
-    std::fs::write(&file, config + "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n")
-        .expect("the config");
-    let dir = demo.dir.clone();
-    drop(demo);
-    Demo::start_again(net, dir)
+pub(crate) fn with_its_certificate(demo: Demo) -> Demo {
+    let tls = "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n";
+    demo.reconfigured(|node, config| if node == 1 { config + tls } else { config })
 }
 
 /// A carrier that speaks SIP over TLS and encrypts sound, at a host that proves its address by a certificate which the nodes trust.
 #[test]
 fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node() {
-    let (net, number) = (112, "+442071234567");
-    let dir = scratch("carrier-112");
+    let (net, number) = (subnet(), "+442071234567");
+    let dir = scratch(&format!("carrier-{net}"));
     let at = SocketAddrV4::new([127, 0, net, 91].into(), 5060);
     certificate(&dir, "carrier.example", at);
     let read = |name: &str| std::fs::read_to_string(dir.join(name)).expect("what openssl wrote");
@@ -98,14 +93,14 @@ fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node()
 
 #[test]
 fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile() {
-    let mut demo = Demo::start(49);
+    let mut demo = Demo::start();
     let secure = |demo: &Demo, node| SocketAddrV4::new(*demo.sip(node).ip(), 5061);
     let own = shown(secure(&demo, 1)).expect("a certificate of the cluster's own");
     assert!(own.contains("tandem.internal"), "{own}");
 
     let folder = demo.dir.join("n1");
     certificate(&folder, "sip.first.example", demo.sip(1));
-    demo = with_its_certificate(demo, 49);
+    demo = with_its_certificate(demo);
 
     let (a, b) = (demo.account(), demo.account());
     let (low, high) = (500.0, 1300.0);

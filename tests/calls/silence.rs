@@ -8,22 +8,13 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 /// Calls are ended after three seconds without media.
-fn impatient(net: u8) -> Demo {
-    let demo = Demo::start(net);
-    demo.stop();
-    let dir = demo.dir.clone();
-    for node in 1..=3 {
-        let file = dir.join(format!("n{node}/tandem.toml"));
-        let config = std::fs::read_to_string(&file).expect("the node's config");
-        std::fs::write(&file, config.replace("[rtp]\n", "[rtp]\nno_media_s = 3\n"))
-            .expect("the node's config");
-    }
-    Demo::start_again(net, dir)
+fn impatient() -> Demo {
+    Demo::start().reconfigured(|_, config| config.replace("[rtp]\n", "[rtp]\nno_media_s = 3\n"))
 }
 
 #[test]
 fn an_answered_call_without_any_media_ends_for_both_with_that_cause() {
-    let demo = impatient(27);
+    let demo = impatient();
     let (a, b) = (demo.account(), demo.account());
     let mut caller = Phone::registered(&demo, &a, 1);
     let mut callee = Phone::registered(&demo, &b, 2);
@@ -48,7 +39,7 @@ fn an_answered_call_without_any_media_ends_for_both_with_that_cause() {
 
 #[test]
 fn a_call_whose_phone_vanished_ends_and_is_billed_up_to_the_last_that_was_heard() {
-    let demo = impatient(32);
+    let demo = impatient();
     let (a, b) = (demo.account(), demo.account());
     let (caller, callee) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);

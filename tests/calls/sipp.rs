@@ -6,7 +6,7 @@ use crate::support::wire::{Faults, Wire};
 use std::net::SocketAddrV4;
 use std::sync::LazyLock;
 
-static DEMO: LazyLock<Demo> = LazyLock::new(|| Demo::start(22));
+static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 /// One SIPp, and where it takes the switch to be.
 struct Place {

@@ -8,7 +8,7 @@ use std::net::{SocketAddrV4, TcpStream};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-static DEMO: LazyLock<Demo> = LazyLock::new(|| Demo::start(39));
+static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 /// A phone at this host of the demo's network, of an account with this password.
 fn phone(host: u8, account: &Account, password: &str) -> Phone {

@@ -19,7 +19,7 @@ fn hears(phone: &Baresip, heard: &[f64], not: &[f64]) -> bool {
 
 #[test]
 fn a_supervisor_listens_whispers_joins_and_takes_over() {
-    let demo = Demo::start(138);
+    let demo = Demo::start();
     let [a, b, c] = [(); 3].map(|()| demo.account());
     let user =
         json!({"email": "sue@acme.example", "name": "Sue", "role": "supervisor", "extension": c.number});

@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 use tandem_phones::message::Message;
 
-static DEMO: LazyLock<Demo> = LazyLock::new(|| Demo::start(25));
+static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 #[test]
 fn a_number_called_in_one_tenant_rings_there_alone() {
@@ -59,7 +59,7 @@ const THEIRS: &str = "+493012345678";
 
 #[test]
 fn a_phone_of_another_tenant_rings_once_when_the_node_of_both_calls_dies() {
-    let demo = Demo::start(98);
+    let demo = Demo::start();
     let (ours, theirs) = demo.twins();
     give_numbers(&demo, &ours, &theirs);
     let (mut acme, mut globex) = (Phone::registered(&demo, &ours, 1), Phone::registered(&demo, &theirs, 2));
@@ -98,7 +98,7 @@ fn passes_on(one: &mut Phone, call: &mut Call, other: &mut Phone, to: &Call, dir
 
 #[test]
 fn who_waits_for_another_tenants_phone_is_fetched_back_after_their_node_died() {
-    let demo = Demo::start(100);
+    let demo = Demo::start();
     let (ours, theirs) = demo.twins();
     give_numbers(&demo, &ours, &theirs);
     let (mut acme, mut globex) = (Phone::registered(&demo, &ours, 1), Phone::registered(&demo, &theirs, 2));

@@ -47,7 +47,7 @@ const WAIT: Duration = Duration::from_millis(700);
 
 #[test]
 fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet() {
-    let demo = Demo::start(69);
+    let demo = Demo::start();
     let files: BTreeMap<String, Vec<u8>> = ["valid", "invalid"].into_iter().flat_map(files).collect();
     let expected = |more: &[(u16, &str)]| -> BTreeMap<String, u16> {
         let all = OUTCOMES.iter().flat_map(|(status, names)| names.iter().map(|name| (*status, *name)));

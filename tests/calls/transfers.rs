@@ -33,7 +33,7 @@ fn three_phones(demo: &Demo) -> ([Account; 3], [Phone; 3]) {
 
 #[test]
 fn a_callee_puts_the_caller_through_by_his_phones_button() {
-    let demo = Demo::start(83);
+    let demo = Demo::start();
     let ([a, b, c], [ann, ben, mut carla]) = three_phones(&demo);
     let Talk { mut caller, mut out, callee: mut ben, mut inc, .. } = Talk::between(ann, ben);
     ben.acknowledged(&inc);
@@ -75,7 +75,7 @@ fn asked_first([ann, ben, carla]: [&mut Phone; 3]) -> [(Call, SocketAddrV4); 2] 
 
 #[test]
 fn who_asked_first_puts_the_caller_through_to_the_one_he_asked() {
-    let demo = Demo::start(84);
+    let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
     let [(mut out, _), (mut asked, _)] = asked_first([&mut ann, &mut ben, &mut carla]);
     let mut instead = carla.incoming();
@@ -98,7 +98,7 @@ fn who_asked_first_puts_the_caller_through_to_the_one_he_asked() {
 /// Then the switch joins both calls, and each outlives its node on its own.
 #[test]
 fn a_phone_that_can_not_take_one_call_for_another_is_put_through_all_the_same() {
-    let demo = Demo::start(93);
+    let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
     let [(mut out, _), (asked, _)] = asked_first([&mut ann, &mut ben, &mut carla]);
     let mut instead = carla.incoming();
@@ -122,7 +122,7 @@ fn a_phone_that_can_not_take_one_call_for_another_is_put_through_all_the_same() 
 
 #[test]
 fn a_phone_sends_its_calls_to_another_one() {
-    let demo = Demo::start(85);
+    let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
     let mut out = ann.call(&b.number);
     let inc = ben.incoming();
@@ -140,7 +140,7 @@ fn a_phone_sends_its_calls_to_another_one() {
 
 #[test]
 fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_node() {
-    let demo = Demo::start(97);
+    let demo = Demo::start();
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, 97, 91), 5060);
     let config = serde_json::json!({
         "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
@@ -181,7 +181,7 @@ fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_nod
 
 #[test]
 fn a_phone_without_a_transfer_button_does_it_by_keys() {
-    let demo = Demo::start(98);
+    let demo = Demo::start();
     let accounts = [demo.account(), demo.account(), demo.account()];
     let [a, b, c] = &accounts;
     let tones = [500.0, 900.0, 1300.0];

@@ -52,7 +52,7 @@ fn sound(demo: &Demo, node: u8, message: &Value) -> Recording {
 
 #[test]
 fn a_caller_leaves_a_message_that_every_node_has() {
-    let demo = Demo::start(79);
+    let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
     menu::serve(&demo, &desk.number);
     let mut phone = Phone::registered(&demo, &desk, 2);
@@ -89,7 +89,7 @@ fn a_caller_leaves_a_message_that_every_node_has() {
 
 #[test]
 fn what_was_said_outlives_the_node_that_heard_it() {
-    let demo = Demo::start(81);
+    let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
     menu::serve(&demo, &desk.number);
     let caller = speaking(&demo, &a, 1);

@@ -15,15 +15,15 @@ fn is_registered(demo: &Demo, node: u8, account: &Account) -> bool {
 
 #[test]
 fn after_a_stop_of_two_hours_time_has_gone_on_and_what_was_due_is_over() {
-    let demo = Demo::start(53);
+    let demo = Demo::start();
     let account = demo.account();
     drop(Phone::registered(&demo, &account, 1));
     demo.await_registrations(3, &account, 1);
-    let dir = demo.dir.clone();
+    let (net, dir) = (demo.net, demo.dir.clone());
     demo.stop();
     drop(demo);
     // The machines' other clocks have not moved, so the nodes have only the wall clocks to tell how long it was.
-    let demo = Demo::start_as(53, dir, &clock_off("+2h"));
+    let demo = Demo::start_as(net, dir, &clock_off("+2h"));
     eventually(LONG, "cluster time is that of the clocks", || {
         let (level, what) = demo.finding(2, 2, "cluster time")?;
         (level == "ok").then_some(what)
@@ -37,7 +37,7 @@ fn after_a_stop_of_two_hours_time_has_gone_on_and_what_was_due_is_over() {
 
 #[test]
 fn a_short_stop_of_all_nodes_is_not_missing_from_cluster_time() {
-    let demo = Demo::start(167);
+    let demo = Demo::start();
     demo.kill_guards(&[1, 2, 3]);
     std::thread::sleep(Duration::from_secs(2));
     (1..=3).for_each(|node| demo.restart(node));
@@ -50,7 +50,7 @@ fn a_short_stop_of_all_nodes_is_not_missing_from_cluster_time() {
 
 #[test]
 fn one_node_with_a_wrong_clock_bends_nothing_and_does_not_lead() {
-    let demo = Demo::start(54);
+    let demo = Demo::start();
     let account = demo.account();
     let _phone = Phone::registered(&demo, &account, 1);
     let process = demo.pid(2);

@@ -17,7 +17,7 @@ fn found<'a>(checkups: &'a Value, node: &str, check: &str) -> &'a Value {
 
 #[test]
 fn the_doctor_asks_every_node_and_says_what_to_do() {
-    let demo = Demo::start(49);
+    let demo = Demo::start();
     let (code, text, error) = demo.cli(2, &["doctor"]);
     assert_eq!(code, 0, "{text}{error}");
     let all: Value = demo.json(2, &["doctor"]);

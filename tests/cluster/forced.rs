@@ -33,7 +33,7 @@ fn force(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
 
 #[test]
 fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones_stay_out() {
-    let demo = Demo::start(48);
+    let demo = Demo::start();
     let account = demo.account();
     let _phone = Phone::registered(&demo, &account, 3);
     let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();

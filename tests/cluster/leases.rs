@@ -4,6 +4,7 @@
 
 use crate::support::demo::{Account, Demo, Events};
 use crate::support::phone::{Call, Phone};
+use crate::support::timing;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -100,7 +101,7 @@ fn registers_again(demo: &Demo, node: u8) {
 
 #[test]
 fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_higher_epoch() {
-    let demo = Demo::start(31);
+    let demo = Demo::start();
     let first = up(&demo, 1, 3);
     let events = demo.events(1);
 
@@ -111,7 +112,7 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     let killed = Instant::now();
     demo.kill(3);
     let took = down(&demo, 1, 3, first, killed);
-    assert!(took <= CALLED_DOWN, "called down after {took:?}");
+    assert!(took <= timing::limit(CALLED_DOWN), "called down after {took:?}");
     println!("killed: called down after {took:?}");
     goes_on_elsewhere(&demo, 1, "n3");
     let answer = callee.bye(&mut call);
@@ -140,7 +141,7 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     let paused = Instant::now();
     demo.signal(3, "-STOP");
     let took = down(&demo, 1, 3, first + 1, paused);
-    assert!(took <= CALLED_DOWN, "called down after {took:?}");
+    assert!(took <= timing::limit(CALLED_DOWN), "called down after {took:?}");
     goes_on_elsewhere(&demo, 1, "n3");
     std::thread::sleep(Duration::from_secs(4).saturating_sub(paused.elapsed()));
     demo.signal(3, "-CONT");

@@ -2,6 +2,7 @@
 //!
 //! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
 
+mod addresses;
 mod clock;
 mod doctor;
 mod forced;

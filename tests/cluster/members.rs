@@ -59,7 +59,7 @@ fn the_cluster_port_speaks_tls_alone(demo: &Demo) {
 
 #[test]
 fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
-    let demo = Demo::start(47);
+    let demo = Demo::start();
     let (code, _, error) = demo.cli(3, &["cluster", "transfer-leader", "n2"]);
     assert_eq!(code, 0, "{error}");
     eventually(LONG, "n2 leads", || (demo.leader(1) == Some(2)).then_some(()));

@@ -5,6 +5,7 @@
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
 use crate::support::talk::Talk;
+use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::{Duration, Instant};
 
@@ -16,18 +17,22 @@ const AT_ONCE: Duration = Duration::from_secs(2);
 fn refuses_at_once(demo: &Demo, node: u8, account: &Account, since: Instant) {
     let mut phone = Phone::new(demo, account, node);
     let contact = phone.contact();
-    let refusal = eventually(AT_ONCE, "REGISTER is answered 503", || {
+    let refusal = eventually(timing::limit(AT_ONCE), "REGISTER is answered 503", || {
         let answer = phone.try_register(&contact, 600, Duration::from_millis(200))?;
         (answer.status() == Some(503)).then_some(answer)
     });
     let known = since.elapsed();
-    assert!(known < AT_ONCE, "no quorum, known after {known:?}");
+    assert!(known < timing::limit(AT_ONCE), "no quorum, known after {known:?}");
     println!("n{node}: no quorum, known after {known:?}");
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
     let asked = Instant::now();
     let mut call = phone.call("101");
     let refusal = phone.expect(&mut call, 503);
-    assert!(asked.elapsed() < Duration::from_secs(1), "INVITE was refused after {:?}", asked.elapsed());
+    assert!(
+        asked.elapsed() < timing::limit(Duration::from_secs(1)),
+        "INVITE was refused after {:?}",
+        asked.elapsed()
+    );
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
 }
 
@@ -84,7 +89,7 @@ fn alone_and_back(demo: &Demo, node: u8) {
 
 #[test]
 fn a_node_alone_refuses_new_work_at_once_keeps_its_calls_and_serves_again_with_the_others() {
-    let demo = Demo::start(28);
+    let demo = Demo::start();
     let leader = eventually(SOON, "a leader", || demo.leader(1));
     alone_and_back(&demo, leader);
     let leader = eventually(SOON, "a leader", || demo.leader(leader));
@@ -94,7 +99,7 @@ fn a_node_alone_refuses_new_work_at_once_keeps_its_calls_and_serves_again_with_t
 #[cfg(feature = "faults")]
 #[test]
 fn a_node_whose_link_to_the_leader_is_cut_calls_nobody_down_who_works() {
-    let demo = Demo::start(71);
+    let demo = Demo::start();
     let leader = eventually(SOON, "a leader", || demo.leader(1));
     let (asked, third) = (leader % 3 + 1, (leader + 1) % 3 + 1);
     demo.fault(asked, &format!("cut n{leader}"));

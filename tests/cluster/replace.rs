@@ -124,7 +124,7 @@ fn replace(demo: &Demo, load: &Load, old: u8, new: u8) {
 
 #[test]
 fn three_machines_are_replaced_one_by_one_under_load_and_nothing_acknowledged_is_lost() {
-    let demo = Demo::start(48);
+    let demo = Demo::start();
     let load = Load {
         serving: Mutex::new(vec![1, 2, 3]),
         registrations: Mutex::default(),

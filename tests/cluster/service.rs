@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::support::demo::{Guarded, tandem};
-use crate::support::{SOON, eventually};
+use crate::support::subnet;
+use crate::support::{SOON, eventually, is_root};
 
 /// Debian's `nobody`, who owns nothing.
 const NOBODY: u32 = 65_534;
@@ -90,14 +91,9 @@ impl Drop for Machine {
     }
 }
 
-fn is_root() -> bool {
-    let output = Command::new("id").arg("-u").output().expect("id");
-    output.stdout == b"0\n"
-}
-
 #[test]
 fn a_node_runs_as_a_user_who_can_not_write_beside_its_config() {
-    let machine = Machine::new(80);
+    let machine = Machine::new(subnet());
     let init = machine.words(&["cluster", "init"], "A=b");
     let init = Command::new(&init[0]).args(&init[1..]).output().expect("tandem runs");
     assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));

@@ -4,6 +4,7 @@
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Demo, release_of_rules};
+use crate::support::subnet;
 use crate::support::talk::Talk;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
@@ -12,6 +13,10 @@ const LONG: Duration = Duration::from_secs(40);
 /// Nobody can say what a node is emptied for.
 const OLDER: u16 = 1;
 const NEWER: u16 = tandem_state::tables::NEWEST_APPLY_VERSION;
+
+/// Has fields that the older version does not know.
+const NEWER_FIELDS: &str = r#"{"tenants": [{"name": "early", "domain": "early.example", "extensions": [
+    {"number": "101", "password": "a-long-one-please", "pin": "4711", "asks_pin": true}]}]}"#;
 
 /// Stops a node in order, as an upgrade does.
 fn stop(demo: &Demo, node: u8) {
@@ -69,7 +74,7 @@ fn reason_shown(demo: &Demo, asked: u8) -> String {
 
 #[test]
 fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
-    let demo = Demo::start_anew_as(56, &release_of_rules(OLDER));
+    let demo = Demo::start_anew_as(subnet(), &release_of_rules(OLDER));
     for node in 1..=3 {
         in_force(&demo, node, OLDER);
     }
@@ -84,6 +89,11 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
         assert!(what.ends_with(&format!("this release has {NEWER}")), "{what}");
     }
     assert_eq!(reason_shown(&demo, 1), "", "a node of the older release could not read it");
+    let (status, body) = demo.ask(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers");
+    assert!(status == 409 && body.contains("finish the upgrade"), "{status}: {body}");
+    assert_eq!(demo.get(1, "/v1/tenants/early?consistent=true").expect("the API answers").0, 404);
+    let (status, body) = demo.ask(1, "POST", "/v1/tokens", r#"{"once": true}"#).expect("the API answers");
+    assert_eq!(status, 409, "a one-time token must not become a lasting one: {body}");
 
     stop(&demo, 3);
     demo.restart(3);
@@ -92,6 +102,7 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
     }
     is_back(&demo, 1, 3);
     assert_eq!(reason_shown(&demo, 3), "new kernel");
+    assert_eq!(demo.ask(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers").0, 200);
     serves(&demo, ["442070000003", "442070000004"]);
 
     stop(&demo, 3);

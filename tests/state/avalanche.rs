@@ -69,7 +69,7 @@ fn counted(demo: &Demo, name: &str) -> f64 {
 
 #[test]
 fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing() {
-    let demo = Demo::start_with(33, &town());
+    let demo = Demo::start_with(&town());
     let before = epochs(&demo);
     let events = demo.events(1);
     // On a fast disk so few phones would be no avalanche.

@@ -9,12 +9,11 @@ use std::time::Duration;
 use crate::support::demo::{Demo, Guarded, tandem};
 use crate::support::eventually;
 use crate::support::phone::Phone;
+use crate::support::subnet;
 use crate::support::tone;
 use serde_json::Value;
 
 const LONG: Duration = Duration::from_secs(20);
-const OLD: u8 = 50;
-const NEW: u8 = 51;
 
 /// Runs the program with a passphrase; its exit code, what it printed, what it said.
 fn run(token: &str, passphrase: &str, arguments: &[&str]) -> (i32, String, String) {
@@ -40,12 +39,13 @@ fn asked(net: u8, token: &str, arguments: &[&str]) -> Option<Value> {
 }
 
 /// The config of a first node on the other net, with an empty data directory.
-fn new_machine(demo: &Demo) -> String {
+fn new_machine(demo: &Demo, new: u8) -> String {
+    let old = demo.net;
     let folder = demo.dir.join("new");
     fs::create_dir_all(&folder).expect("a folder");
     let config = fs::read_to_string(demo.dir.join("n1/tandem.toml")).expect("n1's config");
     let path = folder.join("tandem.toml");
-    fs::write(&path, config.replace(&format!("127.0.{OLD}."), &format!("127.0.{NEW}."))).expect("a config");
+    fs::write(&path, config.replace(&format!("127.0.{old}."), &format!("127.0.{new}."))).expect("a config");
     path.to_string_lossy().into_owned()
 }
 
@@ -57,7 +57,8 @@ fn start(config: &str) -> Guarded {
 
 #[test]
 fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
-    let demo = Demo::start(OLD);
+    let demo = Demo::start();
+    let (old, new) = (demo.net, subnet());
     let (a, b) = (demo.account(), demo.account());
     let mut callee = Phone::registered(&demo, &b, 2);
     demo.await_registrations(1, &b, 1);
@@ -68,7 +69,7 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     let put = ["objects", "put", "--tenant", "acme", "our-hello", sound.to_str().expect("a path")];
     assert_eq!(demo.cli(2, &put).0, 0);
     let file = demo.dir.join("backup").to_string_lossy().into_owned();
-    let (here, good) = (api(OLD), "open sesame, please");
+    let (here, good) = (api(old), "open sesame, please");
 
     let (code, _, error) = run(demo.token(), "short", &["backup", &file, "--api", &here]);
     assert!(code == 1 && error.contains("at least 12 characters"), "{error}");
@@ -80,7 +81,7 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     let sealed = fs::read(&file).expect("the backup");
     assert!(!sealed.windows(12).any(|bytes| bytes == b"acme.example"), "it is sealed");
 
-    let config = new_machine(&demo);
+    let config = new_machine(&demo, new);
     let (code, _, error) = run("", "another passphrase", &["restore", &file, "--config", &config]);
     assert!(code == 1 && error.contains("the passphrase is wrong"), "{error}");
     let (code, id, error) = run("", good, &["restore", &file, "--config", &config]);
@@ -103,7 +104,7 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
 
     let _node = start(&config);
     let status = eventually(LONG, "the new cluster stands", || {
-        let status = asked(NEW, demo.token(), &["cluster", "status"])?;
+        let status = asked(new, demo.token(), &["cluster", "status"])?;
         (status["quorum"] == true && status["nodes"][0]["state"] == "up").then_some(status)
     });
     let old = demo.json(1, &["cluster", "status"]);
@@ -111,9 +112,9 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     assert_ne!(status["cluster_id"], old["cluster_id"]);
     assert_eq!(status["nodes"].as_array().expect("nodes").len(), 1);
     let exported = |net| run(demo.token(), "", &["export", "--api", &api(net)]).1;
-    assert_eq!(exported(NEW), exported(OLD));
+    assert_eq!(exported(new), exported(demo.net));
     let cdrs = eventually(LONG, "its CDRs", || {
-        let found = asked(NEW, demo.token(), &["cdrs", "--tenant", &a.tenant])?;
+        let found = asked(new, demo.token(), &["cdrs", "--tenant", &a.tenant])?;
         found["items"].as_array().or(found.as_array()).cloned().filter(|cdrs| !cdrs.is_empty())
     });
     assert_eq!(cdrs.len(), 1);
@@ -122,11 +123,11 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
         fs::read_dir(Path::new(&config).with_file_name("data").join("files")).expect("a folder").flatten();
     let kept: Vec<Vec<u8>> = kept.filter_map(|file| fs::read(file.path()).ok()).collect();
     assert!(kept.contains(&fs::read(&sound).expect("the sound")), "prompts are in it");
-    let registrations = asked(NEW, demo.token(), &["registrations"]).expect("a list");
+    let registrations = asked(new, demo.token(), &["registrations"]).expect("a list");
     assert_eq!(registrations["items"].as_array().or(registrations.as_array()).map(Vec::len), Some(0));
 
     let local = std::net::SocketAddrV4::new(demo.host(), 5060);
-    let mut phone = Phone::at(&a, local, std::net::SocketAddrV4::new([127, 0, NEW, 1].into(), 5060));
+    let mut phone = Phone::at(&a, local, std::net::SocketAddrV4::new([127, 0, new, 1].into(), 5060));
     eventually(LONG, "a phone registers with the password that it had", || {
         let contact = phone.contact();
         let answer = phone.try_register(&contact, 600, Duration::from_millis(500))?;

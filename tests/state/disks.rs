@@ -4,6 +4,7 @@
 #![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells what it used")]
 
 use crate::support::demo::Demo;
+use crate::support::subnet;
 use crate::support::{eventually, scratch};
 use std::fs;
 use std::io::Write as _;
@@ -88,14 +89,15 @@ fn whole_again(demo: &Demo) {
 
 #[test]
 fn a_leader_with_a_full_disk_gives_up_leadership_and_goes_on_when_there_is_room() {
-    let dir = scratch("demo-49");
+    let net = subnet();
+    let dir = scratch(&format!("demo-{net}"));
     let mounted = SmallDisk::mount(&dir.join("n2/data"));
     let filling = match &mounted {
         Some(disk) => Filling::Real(disk.0.join("filler")),
         None => Filling::Switch,
     };
     println!("the full disk is {}", if mounted.is_some() { "a tmpfs of 48 MiB" } else { "the fault switch" });
-    let demo = Demo::start_in(49, dir);
+    let demo = Demo::start_in(net, dir);
     lead(&demo, 2);
     filling.fill(&demo);
     eventually(LONG, "n2 says that its disk is full", || (storage(&demo, 1)? == "full").then_some(()));
@@ -120,7 +122,7 @@ fn a_leader_with_a_full_disk_gives_up_leadership_and_goes_on_when_there_is_room(
 
 #[test]
 fn a_slow_leader_is_told_of_and_hands_over_and_a_failing_disk_is_outlived_or_stops_the_node() {
-    let demo = Demo::start(50);
+    let demo = Demo::start();
     lead(&demo, 2);
     assert_eq!(demo.fault(2, "disk slow 300"), "done");
     eventually(LONG, "n2 is called slow", || (storage(&demo, 1)? == "slow").then_some(()));
@@ -152,7 +154,7 @@ fn a_slow_leader_is_told_of_and_hands_over_and_a_failing_disk_is_outlived_or_sto
 
 #[test]
 fn rot_stops_the_node_with_a_file_and_a_next_step_and_a_new_one_takes_its_place() {
-    let demo = Demo::start(51);
+    let demo = Demo::start();
     let (code, _, error) = demo.cli(1, &["cluster", "transfer-leader", "n1"]);
     assert_eq!(code, 0, "{error}");
     let pid = demo.pid(2);
@@ -187,7 +189,7 @@ fn rot_stops_the_node_with_a_file_and_a_next_step_and_a_new_one_takes_its_place(
 
 #[test]
 fn a_lost_index_is_made_again_at_the_next_start() {
-    let demo = Demo::start(52);
+    let demo = Demo::start();
     let pid = demo.pid(2);
     demo.kill(2);
     demo.await_end(pid);
@@ -204,7 +206,7 @@ fn a_lost_index_is_made_again_at_the_next_start() {
 
 #[test]
 fn a_leader_stays_when_all_disks_slow_down_and_its_own_is_the_first() {
-    let demo = Demo::start(158);
+    let demo = Demo::start();
     lead(&demo, 2);
     // The leader has its three slow flushes while the others are in their second.
     for (node, ms) in [(1, 600), (3, 600), (2, 260)] {

@@ -142,7 +142,7 @@ fn contact_user(registration: &Value) -> Option<String> {
 
 #[test]
 fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed() {
-    let demo = Demo::start(24);
+    let demo = Demo::start();
     let said_yes = Acknowledged::default();
     let (stop, next) = (AtomicBool::new(false), AtomicUsize::new(0));
     let pairs: Vec<(Account, Account)> = (0..3).map(|_| (demo.account(), demo.account())).collect();
@@ -227,13 +227,13 @@ impl Drop for StopOnDrop<'_> {
 
 #[test]
 fn a_stopped_demo_comes_back_with_its_state() {
-    let mut demo = Demo::start(26);
+    let mut demo = Demo::start();
     let account = demo.account();
     Phone::registered(&demo, &account, 2);
     demo.await_registrations(1, &account, 1);
     demo.stop();
     let dir = demo.dir.clone();
-    demo = Demo::start_again(26, dir);
+    demo = Demo::start_again(demo.net, dir);
     for node in 1..=3 {
         demo.await_registrations(node, &account, 1);
     }

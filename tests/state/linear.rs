@@ -152,7 +152,7 @@ where
 
 #[test]
 fn who_owns_a_number_is_linearizable_while_nodes_die_and_stop() {
-    let demo = Demo::start(52);
+    let demo = Demo::start();
     let (histories, stop, begun) = (Histories::default(), AtomicBool::new(false), Instant::now());
     std::thread::scope(|scope| {
         for seed in 1..=CLIENTS {
@@ -233,14 +233,14 @@ impl Registrations<'_> {
 
 #[test]
 fn whether_a_phone_is_registered_is_linearizable_while_nodes_die_and_stop() {
-    let demo = Demo::start(57);
+    let demo = Demo::start();
     let accounts: Vec<Account> = (0..EXTENSIONS).map(|_| demo.account()).collect();
     let (histories, stop) = (Histories::default(), AtomicBool::new(false));
     let all = Registrations { demo: &demo, begun: Instant::now(), histories, stop };
     std::thread::scope(|scope| {
         for (account, host) in accounts.iter().zip(1..) {
             for which in 0..PHONES {
-                let contact = format!("<sip:{}@127.0.57.200:{}>", account.number, 5060 + host);
+                let contact = format!("<sip:{}@127.0.{}.200:{}>", account.number, demo.net, 5060 + host);
                 let all = &all;
                 scope.spawn(move || all.phone(which, account, &contact));
             }
@@ -267,7 +267,7 @@ fn is_registered(demo: &Demo, node: u8, account: &Account, how: &str) -> bool {
 /// because it finds none.
 #[test]
 fn a_contact_that_is_taken_back_at_a_node_that_lags_is_gone_once_that_node_says_so() {
-    let demo = Demo::start(58);
+    let demo = Demo::start();
     let lagging = if leader(&demo) == 3 { 2 } else { 3 };
     let account = demo.account();
     let mut phone = Phone::registered(&demo, &account, 1);

@@ -2,7 +2,7 @@
 
 mod process;
 
-use super::{SOON, eventually, scratch};
+use super::{SOON, eventually, scratch, subnet};
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -41,7 +41,8 @@ impl Events {
 
 pub struct Demo {
     pub dir: PathBuf,
-    net: u8,
+    /// The third octet of its addresses.
+    pub net: u8,
     token: String,
     accounts: Vec<Account>,
     given: AtomicUsize,
@@ -68,16 +69,49 @@ fn apply_file() -> String {
 }
 
 impl Demo {
-    /// Starts a cluster on 127.0.`net`.x with two tenants of equal numbers and waits until it says that it is ready.
-    pub fn start(net: u8) -> Demo {
-        Demo::start_with(net, &apply_file())
+    /// Starts a cluster on a free subnet, with two tenants of equal numbers, and waits until it says that it is ready.
+    pub fn start() -> Demo {
+        Demo::start_with(&apply_file())
     }
 
     /// The same with other content.
-    pub fn start_with(net: u8, apply_file: &str) -> Demo {
+    pub fn start_with(apply_file: &str) -> Demo {
+        let net = subnet();
         let dir = scratch(&format!("demo-{net}"));
         std::fs::write(dir.join("apply.yaml"), apply_file).expect("the apply file");
         Demo::start_again(net, dir)
+    }
+
+    /// Stops the cluster, changes each node's `tandem.toml`, and starts it again.
+    pub fn reconfigured(self, change: impl Fn(u8, String) -> String) -> Demo {
+        self.stop();
+        for node in 1..=3 {
+            let file = self.dir.join(format!("n{node}/tandem.toml"));
+            let config = std::fs::read_to_string(&file).expect("the node's config");
+            std::fs::write(&file, change(node, config)).expect("the node's config");
+        }
+        Demo::start_again(self.net, self.dir.clone())
+    }
+
+    /// Applies a configuration, which must be accepted.
+    #[track_caller]
+    pub fn apply(&self, config: &Value) {
+        let (status, body) =
+            self.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+        assert_eq!(status, 200, "{body}");
+    }
+
+    /// Waits until each running node has applied what is committed now. A node without a quorum is left out.
+    pub fn await_applied(&self) {
+        let is_frozen = |node: u8| {
+            let pid =
+                std::fs::read_to_string(self.dir.join(format!("n{node}/tandem.pid"))).unwrap_or_default();
+            let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.trim())).unwrap_or_default();
+            stat.contains(") T ")
+        };
+        for node in (1..=3).filter(|node| !is_frozen(*node)) {
+            let _ = self.get(node, "/v1/tenants?limit=1&consistent=true");
+        }
     }
 
     /// As [`Demo::start`], in a directory that the test has prepared.
@@ -99,7 +133,8 @@ impl Demo {
     }
 
     /// As everybody sees it: with its own tenants, and its people.
-    pub fn with_people(net: u8) -> Demo {
+    pub fn with_people() -> Demo {
+        let net = subnet();
         Demo::start_as(net, scratch(&format!("demo-{net}")), &Settings::new())
     }
 
@@ -107,12 +142,14 @@ impl Demo {
     pub fn start_as(net: u8, dir: PathBuf, settings: &Settings) -> Demo {
         let (text, file) =
             (dir.to_string_lossy().into_owned(), dir.join("apply.yaml").to_string_lossy().into_owned());
-        let subnet = format!("127.0.{net}");
-        let mut arguments = vec!["demo", "--dir", &text, "--subnet", &subnet];
+        let octets = format!("127.0.{net}");
+        let mut arguments = vec!["demo", "--dir", &text, "--subnet", &octets];
         if dir.join("apply.yaml").exists() {
             arguments.extend(["--file", &file]);
         }
         let mut process = started(&arguments, settings, Stdio::piped(), Stdio::inherit());
+        #[allow(clippy::print_stdout, reason = "shown when the test fails")]
+        let () = println!("the logs of the cluster on {octets}.x are in {text}");
         await_ready(&mut process.child, &dir);
         let credentials = std::fs::read_to_string(dir.join("credentials.json")).expect("credentials.json");
         let credentials: Value = serde_json::from_str(&credentials).expect("credentials.json is JSON");

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use super::demo::Guarded;
-use super::scratch;
+use super::{SOON, eventually, scratch};
 
 pub struct MailServer {
     pub port: u16,
@@ -14,6 +14,7 @@ pub struct MailServer {
 }
 
 impl MailServer {
+    /// `name` is its folder's.
     pub fn start(name: &str) -> MailServer {
         let folder = scratch(name);
         let free = std::net::TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr());
@@ -24,6 +25,9 @@ impl MailServer {
         let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
         let process =
             Guarded::start(Path::new("/usr/bin/python3"), &arguments, Stdio::null(), Stdio::inherit());
+        eventually(SOON * 2, "the mail server listens", || {
+            std::net::TcpStream::connect(("127.0.0.1", port)).ok()
+        });
         MailServer { port, folder, _process: process }
     }
 

@@ -14,11 +14,15 @@ pub mod carrier;
 pub mod demo;
 pub mod mails;
 pub mod menu;
+pub mod namespace;
 pub mod phone;
+pub mod pjsua;
 pub mod proxy;
 pub mod rtp;
 pub mod sipp;
+mod subnet;
 pub mod talk;
+pub mod timing;
 pub mod tone;
 pub mod town;
 pub mod web;
@@ -26,6 +30,8 @@ pub mod wire;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+
+pub use subnet::subnet;
 
 /// Asks `check` again and again until it gives a value; panics with `what` when the time is over.
 #[track_caller]
@@ -40,10 +46,21 @@ pub fn eventually<T>(within: Duration, what: &str, mut check: impl FnMut() -> Op
     }
 }
 
-/// A new, empty directory below the build directory; it is left there for a look after a failure.
+/// `TANDEM_TEST_DIR`, or a folder of the build directory.
+fn scratch_root() -> PathBuf {
+    let built = || option_env!("CARGO_TARGET_TMPDIR").map_or_else(std::env::temp_dir, PathBuf::from);
+    let root = std::env::var_os("TANDEM_TEST_DIR").map_or_else(built, PathBuf::from);
+    std::fs::create_dir_all(&root).expect("a directory for the tests");
+    root
+}
+
+pub fn is_root() -> bool {
+    std::os::unix::fs::MetadataExt::uid(&std::fs::metadata("/proc/self").expect("procfs")) == 0
+}
+
+/// A new, empty directory. It is left there for a look after a failure.
 pub fn scratch(name: &str) -> PathBuf {
-    let base = option_env!("CARGO_TARGET_TMPDIR").map_or_else(std::env::temp_dir, PathBuf::from);
-    let dir = base.join(name);
+    let dir = scratch_root().join(name);
     let _ = std::fs::remove_dir_all(&dir);
     std::fs::create_dir_all(&dir).expect("a directory for the test");
     dir

@@ -119,6 +119,7 @@ impl Phone {
     pub fn registered(demo: &Demo, account: &Account, node: u8) -> Phone {
         let mut phone = Phone::new(demo, account, node);
         phone.register();
+        demo.await_applied();
         phone
     }
 

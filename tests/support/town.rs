@@ -106,7 +106,10 @@ pub fn went_on(demo: &Demo, report: &Value, up: &[u8], rounds: usize, gap: Durat
     let rtp = &report["rtp"];
     assert_eq!(rtp["silent"], 0, "{report}");
     let longest = rtp["longest_gap_ms"]["max"].as_f64().expect("a figure");
-    assert!(longest < gap.as_secs_f64() * 1e3, "a side heard nothing for {longest} ms: {report}");
+    assert!(
+        longest < super::timing::limit(gap).as_secs_f64() * 1e3,
+        "a side heard nothing for {longest} ms: {report}"
+    );
     eventually(SOON, "no call is left over", || demo.items(up[0], "/v1/calls").is_empty().then_some(()));
     let of_node = |node: &u8| {
         eventually(SOON, "one CDR of each call", || {

@@ -28,13 +28,19 @@ impl Asked {
         }
     }
 
+    /// Such as `POST /cdrs`.
+    pub fn request_line(&self) -> &str {
+        self.head.split(" HTTP/").next().unwrap_or_default()
+    }
+
     pub fn header(&self, name: &str) -> Option<&str> {
         let lines = self.head.lines().filter_map(|line| line.split_once(": "));
         lines.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value)
     }
 }
 
-/// Answers each request with this status and JSON, and gives what it was asked.
+/// Answers each request with this status and JSON, and gives what it was asked. With a 3xx status the text is the
+/// `Location`.
 pub fn serve(answer: impl Fn(&Asked) -> (u16, String) + Send + 'static) -> (SocketAddr, Receiver<Asked>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let (at, (tell, asked)) = (listener.local_addr().expect("an address"), channel());
@@ -47,7 +53,8 @@ pub fn serve(answer: impl Fn(&Asked) -> (u16, String) + Send + 'static) -> (Sock
                 "HTTP/1.1 {status} So\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
                 body.len()
             );
-            write!(stream, "{head}Connection: close\r\n\r\n{body}").expect("an answer");
+            let location = if status / 100 == 3 { format!("Location: {body}\r\n") } else { String::new() };
+            write!(stream, "{head}{location}Connection: close\r\n\r\n{body}").expect("an answer");
             if tell.send(request).is_err() {
                 return;
             }

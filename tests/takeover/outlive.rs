@@ -12,7 +12,7 @@ const LONG: Duration = Duration::from_secs(30);
 /// Timers of the former owner, of the phones and of the media that fire long after a takeover silence nobody.
 #[test]
 fn takeover_no_late_silence() {
-    let demo = Demo::start_with(44, &town());
+    let demo = Demo::start_with(&town());
     let report = struck_in(&demo, (1, 1), 1, Duration::from_secs(125), || demo.kill(1));
     went_on(&demo, &report, &[2, 3], 1, Duration::from_millis(1_500));
     assert_eq!(epochs(&demo, 2), [2; CALLS]);
@@ -21,7 +21,7 @@ fn takeover_no_late_silence() {
 /// A process that stood still goes on in the very moment in which the others take its calls.
 #[test]
 fn node_returns_during_takeover() {
-    let demo = Demo::start_with(45, &town());
+    let demo = Demo::start_with(&town());
     let report = struck(&demo, (1, 1), 1, || {
         demo.signal(1, "-STOP");
         eventually(SOON, "n1 is lost to the others", || (owned(&demo, 2, 1)? < CALLS as u64).then_some(()));
@@ -36,7 +36,7 @@ fn node_returns_during_takeover() {
 /// again goes on with all calls, and each is heard again.
 #[test]
 fn every_node_dies_at_once_and_the_calls_go_on() {
-    let demo = Demo::start_with(55, &town());
+    let demo = Demo::start_with(&town());
     let report = struck_in(&demo, (1, 2), 1, Duration::from_secs(20), || {
         demo.kill_guards(&[1, 2, 3]);
         [1, 2, 3].into_iter().for_each(|node| demo.restart(node));
@@ -49,7 +49,7 @@ fn every_node_dies_at_once_and_the_calls_go_on() {
 /// still has.
 #[test]
 fn every_node_stands_still_at_once_and_the_calls_go_on() {
-    let demo = Demo::start_with(59, &town());
+    let demo = Demo::start_with(&town());
     let report = struck_in(&demo, (1, 2), 1, Duration::from_secs(20), || {
         [1, 2, 3].into_iter().for_each(|node| demo.signal(node, "-STOP"));
         std::thread::sleep(Duration::from_secs(4));
@@ -72,7 +72,7 @@ fn joined(demo: &Demo, node: u8, asked: u8) {
 /// Of five nodes two die in the same moment: the one that has the calls, and the one that would have to say so.
 #[test]
 fn leader_and_owner_die_together() {
-    let demo = Demo::start_with(46, &town());
+    let demo = Demo::start_with(&town());
     joined(&demo, 4, 3);
     joined(&demo, 5, 3);
     let report = struck(&demo, (1, 1), 1, || {
@@ -91,7 +91,7 @@ fn leader_and_owner_die_together() {
 /// A node that joins while calls begin, talk and end knows all of them, and goes on with those of the node that dies next.
 #[test]
 fn joiner_full_state_under_load() {
-    let demo = Demo::start_with(47, &town());
+    let demo = Demo::start_with(&town());
     let ids = |node: u8| -> Vec<String> {
         let calls = demo.items(node, "/v1/calls");
         calls.iter().filter_map(|call| Some(call["id"].as_str()?.to_owned())).collect()
@@ -121,7 +121,7 @@ fn reconciler_never_ends_a_live_call() {
     use crate::support::phone::Phone;
     use crate::support::talk::Talk;
 
-    let demo = Demo::start(48);
+    let demo = Demo::start();
     let mut talk = Talk::begin(&demo, (1, 2));
     let mut held = Talk::begin(&demo, (1, 1));
     held.renegotiate("sendonly");

@@ -39,7 +39,7 @@ fn has_one_cdr(demo: &Demo) {
 
 #[test]
 fn a_call_through_a_proxy_goes_on_through_it_at_another_node() {
-    let demo = Demo::start(60);
+    let demo = Demo::start();
     let proxy = Proxy::start(&demo, 1);
     let (a, b) = (demo.account(), demo.account());
     let (caller, callee) = (behind(&proxy, &demo, &a), behind(&proxy, &demo, &b));
@@ -65,7 +65,7 @@ fn a_call_through_a_proxy_goes_on_through_it_at_another_node() {
 
 #[test]
 fn of_several_phones_that_ring_when_their_node_dies_all_ring_anew_and_one_answers() {
-    let demo = Demo::start(61);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let mut caller = Phone::registered(&demo, &a, 1);
     let mut phones: Vec<Phone> = [1, 1, 3].map(|node| Phone::registered(&demo, &b, node)).into();
@@ -99,7 +99,7 @@ fn of_several_phones_that_ring_when_their_node_dies_all_ring_anew_and_one_answer
 
 #[test]
 fn an_offer_that_nobody_had_answered_when_the_node_died_is_answered_at_the_next() {
-    let demo = Demo::start(62);
+    let demo = Demo::start();
     let (mut caller, mut callee) = two_phones(&demo, (1, 1));
     caller.offers = false;
     let mut out = caller.call(&callee.account.number);
@@ -124,7 +124,7 @@ fn an_offer_that_nobody_had_answered_when_the_node_died_is_answered_at_the_next(
 
 #[test]
 fn a_call_that_began_without_a_description_goes_on_with_what_was_agreed() {
-    let demo = Demo::start(63);
+    let demo = Demo::start();
     let (mut caller, callee) = two_phones(&demo, (1, 1));
     caller.offers = false;
     let Talk { mut caller, out, mut callee, mut inc, .. } = Talk::between(caller, callee);
@@ -151,7 +151,7 @@ fn goes_on_hearing(phone: &Baresip) {
 
 #[test]
 fn a_phone_with_a_connection_to_the_node_that_goes_on_hears_the_other_again() {
-    let demo = Demo::start(74);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let secure = SocketAddrV4::new(*demo.sip(1).ip(), 5061);
     let caller = Baresip::start(&a, demo.host(), demo.sip(2), 500.0);

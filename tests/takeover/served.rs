@@ -15,7 +15,7 @@ fn await_state(demo: &Demo, node: u8, state: &str) {
 
 #[test]
 fn a_caller_in_a_menu_keeps_the_place_at_the_next_node() {
-    let demo = Demo::start(78);
+    let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
     menu::serve(&demo, &desk.number);
     let mut callee = Phone::registered(&demo, &desk, 3);

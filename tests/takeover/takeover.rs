@@ -12,7 +12,7 @@ use std::time::Duration;
 
 #[test]
 fn calls_outlive_their_node() {
-    let demo = Demo::start_with(36, &town());
+    let demo = Demo::start_with(&town());
     let events = demo.events(2);
 
     // The process dies and its guard says so; both phones of each call were its own.
@@ -78,7 +78,7 @@ fn ringing(demo: &Demo) -> Ringing {
 
 #[test]
 fn a_call_that_rings_when_its_node_dies_is_answered_or_given_up_at_the_next() {
-    let demo = Demo::start(37);
+    let demo = Demo::start();
     let Ringing { mut caller, mut out, mut callee, mut inc } = ringing(&demo);
     callee.answer(&mut inc, 200, "OK");
     let ok = caller.expect(&mut out, 200);
@@ -101,7 +101,7 @@ fn a_call_that_rings_when_its_node_dies_is_answered_or_given_up_at_the_next() {
 /// Each node in turn is emptied and started anew, while calls talk and go on at whoever takes them.
 #[test]
 fn a_rolling_restart_drops_no_call() {
-    let demo = Demo::start_with(38, &town());
+    let demo = Demo::start_with(&town());
     let report = struck(&demo, (1, 2), 1, || {
         let (code, out, errors) = demo.cli(1, &["node", "drain"]);
         assert_eq!(code, 0, "{out}{errors}");
@@ -125,7 +125,7 @@ fn a_rolling_restart_drops_no_call() {
 
 #[test]
 fn a_phone_whose_connection_died_with_its_node_is_told_of_its_call_when_it_registers_again() {
-    let demo = Demo::start(39);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let mut caller = Phone::over_tcp(&demo, &a, 1);
     caller.register();
@@ -147,7 +147,7 @@ fn a_phone_whose_connection_died_with_its_node_is_told_of_its_call_when_it_regis
 #[test]
 #[cfg(feature = "faults")]
 fn who_hangs_up_at_a_node_that_may_not_speak_is_thanked_and_the_new_owner_hears_of_it() {
-    let demo = Demo::start(40);
+    let demo = Demo::start();
     let mut talk = Talk::begin(&demo, (1, 1));
     for node in ["n2", "n3"] {
         assert_eq!(demo.fault(1, &format!("cut {node}")), "done");
@@ -178,7 +178,7 @@ fn ringing_at_a_node_that_is_cut_off(demo: &Demo) -> Ringing {
 #[test]
 #[cfg(feature = "faults")]
 fn who_gives_up_at_a_node_that_lost_its_call_is_heard_by_the_new_owner() {
-    let demo = Demo::start(64);
+    let demo = Demo::start();
     let given_up = |call: Ringing, cdrs: usize| {
         let Ringing { mut caller, mut out, mut callee, inc } = call;
         caller.cancel(&out);
@@ -211,7 +211,7 @@ fn who_gives_up_at_a_node_that_lost_its_call_is_heard_by_the_new_owner() {
 
 #[test]
 fn a_caller_whose_connection_died_with_its_node_lets_nobody_ring() {
-    let demo = Demo::start(65);
+    let demo = Demo::start();
     let mut caller = Phone::over_tcp(&demo, &demo.account(), 1);
     caller.register();
     let mut call = Ringing::begin(&demo, caller, 2);
@@ -225,7 +225,7 @@ fn a_caller_whose_connection_died_with_its_node_lets_nobody_ring() {
 
 #[test]
 fn nodes_that_all_stop_at_once_end_their_calls() {
-    let demo = Demo::start(66);
+    let demo = Demo::start();
     let mut talk = Talk::begin(&demo, (1, 3));
     let mut rings = Ringing::begin(&demo, Phone::registered(&demo, &demo.account(), 1), 3);
     std::thread::scope(|scope| {
@@ -235,7 +235,7 @@ fn nodes_that_all_stop_at_once_end_their_calls() {
         scope.spawn(|| rings.callee.cancelled(&rings.inc));
         rings.caller.expect(&mut rings.out, 503);
     });
-    let demo = Demo::start_again(66, demo.dir.clone());
+    let demo = Demo::start_again(demo.net, demo.dir.clone());
     let cdrs = demo.items(2, "/v1/cdrs");
     assert_eq!(cdrs.len(), 2, "{cdrs:?}");
     assert!(cdrs.iter().all(|cdr| cdr["cause"] == "node_shutdown"), "{cdrs:?}");
@@ -243,7 +243,7 @@ fn nodes_that_all_stop_at_once_end_their_calls() {
 
 #[test]
 fn a_phone_on_a_connection_to_a_drained_node_is_told_at_once() {
-    let demo = Demo::start(67);
+    let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let caller = Phone::registered(&demo, &a, 1);
     let mut callee = Phone::over_tcp(&demo, &b, 1);

@@ -1,0 +1,124 @@
+//! With service addresses too, the last node takes emergency calls, and never shares an address with another machine.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::demo::{Demo, Guarded};
+use crate::support::namespace::{ip, isolated};
+use crate::support::phone::Phone;
+use crate::support::{SOON, eventually};
+use serde_json::json;
+use std::net::SocketAddrV4;
+use std::path::Path;
+use std::process::Stdio;
+
+/// A cluster whose nodes hold 192.0.2.N and 2001:db8::N on the interface `lan`, and its carrier. The link's other end is
+/// `peer`.
+fn cluster() -> (Demo, Phone) {
+    ip("link add lan up type veth peer name peer");
+    ip("link set peer up");
+    let demo = Demo::start().reconfigured(|node, config| {
+        let lines = config.lines().filter(|line| !line.starts_with("advertise"));
+        let config: String = lines.map(|line| format!("{line}\n")).collect();
+        format!(
+            "{config}[service]\naddresses = [\"192.0.2.{node}\", \"2001:db8::{node}\"]\ninterface = \"lan\"\n"
+        )
+    });
+    let at = SocketAddrV4::new(demo.host(), 5060);
+    demo.apply(&json!({
+        "trunks": [{"name": "carrier", "proxy": format!("sip:{at}"), "prefixes": ["+"]}],
+        "tenants": [{"name": "acme", "dial_rules": {"country": "44", "emergency": ["999"]}}],
+    }));
+    demo.await_applied();
+    (1..=3).for_each(|node| holds(&demo, node, true));
+    let carrier = Phone::at(&demo.account(), at, demo.sip(1));
+    (demo, carrier)
+}
+
+fn service_address(node: u8) -> SocketAddrV4 {
+    SocketAddrV4::new([192, 0, 2, node].into(), 5060)
+}
+
+/// Waits until the interface and the node's status agree that it has its addresses, or has none.
+#[track_caller]
+fn holds(demo: &Demo, node: u8, is_held: bool) {
+    let addresses = [format!("192.0.2.{node}"), format!("2001:db8::{node}")];
+    eventually(SOON * 2, &format!("n{node} holds its addresses: {is_held}"), || {
+        let (on_link, status) =
+            (ip("address show dev lan"), demo.member(node, node)?["addresses"].to_string());
+        let agree =
+            |address: &String| on_link.contains(address) == is_held && status.contains(address) == is_held;
+        addresses.iter().all(agree).then_some(())
+    });
+}
+
+/// Kills all other nodes at once, and waits until this one's lease has run out.
+fn leave_alone(demo: &Demo, node: u8) {
+    demo.kill_guards(&(1..=3).filter(|other| *other != node).collect::<Vec<_>>());
+    eventually(SOON, "the lease has run out", || {
+        demo.metric(node, "tandem_lease_remaining_seconds").filter(|left| *left == 0.0)
+    });
+}
+
+fn has_left_address(demo: &Demo, node: u8) -> bool {
+    let log = std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log"))).expect("a log");
+    log.contains("has left a service address")
+}
+
+/// Dials 999 at this address of a node. The call's signalling stays at that address on both legs.
+#[track_caller]
+fn emergency_call_connects(demo: &Demo, carrier: &mut Phone, at: SocketAddrV4) {
+    let mut caller = Phone::at(&demo.account(), SocketAddrV4::new(demo.host(), 5060), at);
+    carrier.turn_to(at);
+    let mut out = caller.call("999");
+    let mut inc = carrier.rings();
+    carrier.answer(&mut inc, 200, "OK");
+    let answer = caller.expect(&mut out, 200);
+    for message in [&answer, &inc.invite] {
+        assert!(
+            message.get("Contact").is_some_and(|contact| contact.contains(&at.to_string())),
+            "{message:?}"
+        );
+    }
+    carrier.acknowledged(&inc);
+    caller.hang_up(&mut out);
+    carrier.ended(&inc);
+}
+
+#[test]
+fn the_only_node_of_a_site_keeps_its_address_and_takes_emergency_calls() {
+    isolated(|| {
+        let (demo, mut carrier) = cluster();
+        leave_alone(&demo, 3);
+        emergency_call_connects(&demo, &mut carrier, service_address(3));
+        holds(&demo, 3, true);
+        assert_eq!(demo.member(3, 1).expect("n1")["addresses"], json!([]), "a lost node holds nothing");
+        assert!(!has_left_address(&demo, 3));
+    });
+}
+
+#[test]
+fn a_node_with_a_neighbour_takes_its_address_back_while_no_other_machine_uses_it() {
+    isolated(|| {
+        let (demo, mut carrier) = cluster();
+        leave_alone(&demo, 1);
+        eventually(SOON, "n1 gives its addresses up first", || has_left_address(&demo, 1).then_some(()));
+        holds(&demo, 1, true);
+        emergency_call_connects(&demo, &mut carrier, service_address(1));
+
+        // Another machine answers for the addresses, as n2 would if it had a quorum that n1 cannot reach.
+        let other = other_machine_with(&["192.0.2.1/24", "2001:db8::1/64 nodad"]);
+        holds(&demo, 1, false);
+        emergency_call_connects(&demo, &mut carrier, demo.sip(1));
+        drop(other);
+    });
+}
+
+/// Moves `peer` into a namespace of its own, with these addresses.
+fn other_machine_with(addresses: &[&str]) -> Guarded {
+    let here = std::process::id();
+    let added: String =
+        addresses.iter().map(|address| format!("ip address add {address} dev peer && ")).collect();
+    let script = format!(
+        "nsenter -t {here} -n ip link set peer netns $$ && ip link set peer up && {added} exec sleep infinity"
+    );
+    Guarded::start(Path::new("unshare"), &["--net", "sh", "-c", &script], Stdio::null(), Stdio::inherit())
+}

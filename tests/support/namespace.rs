@@ -1,0 +1,43 @@
+//! Tests that change addresses and routes run in a network namespace of their own.
+
+use std::process::Command;
+
+const INSIDE: &str = "TANDEM_TEST_NAMESPACE";
+
+/// Runs the calling test again in a new network namespace, where `test` is called. If the system allows no namespaces,
+/// the test is skipped and says so; `tests/run` lists it.
+#[allow(clippy::print_stdout, reason = "a skipped test says so")]
+pub fn isolated(test: impl FnOnce()) {
+    if std::env::var_os(INSIDE).is_some() {
+        ip("link set lo up");
+        return test();
+    }
+    let name = std::thread::current().name().expect("a test's thread has its name").to_owned();
+    let unshare = || {
+        let mut command = Command::new("unshare");
+        command.arg("--net").args((!super::is_root()).then_some("--map-root-user"));
+        command
+    };
+    if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
+        return println!("skipped: {name}: it needs root or unprivileged user namespaces");
+    }
+    let this = std::env::current_exe().expect("this program");
+    let run = unshare()
+        .arg(this)
+        .args([&name, "--exact", "--nocapture"])
+        .env(INSIDE, "1")
+        .output()
+        .expect("unshare");
+    let output =
+        String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).replace("test result:", "inside:");
+    assert!(run.status.success() && output.contains(" 1 passed"), "{output}");
+    println!("{output}");
+}
+
+/// Runs `ip`, which must succeed, and returns its output.
+#[track_caller]
+pub fn ip(arguments: &str) -> String {
+    let output = Command::new("ip").args(arguments.split(' ')).output().expect("ip (Debian's iproute2)");
+    assert!(output.status.success(), "ip {arguments}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}

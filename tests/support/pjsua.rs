@@ -1,0 +1,62 @@
+//! A real PJSIP phone (pjsua2), 30 ms away from the nodes. For tests in [a namespace](super::namespace).
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::demo::{Account, Demo, Guarded};
+use super::{scratch, tone};
+
+/// One-way delay between the phone and the nodes.
+const DELAY_MS: &str = "30";
+/// Samples in 20 ms.
+const FRAME: usize = 160;
+
+pub struct Pjsua {
+    dir: PathBuf,
+    _process: Guarded,
+}
+
+impl Pjsua {
+    /// Registers at a node and plays a tone in each call. It calls `callee`, or answers.
+    pub fn start(demo: &Demo, account: &Account, node: u8, hertz: f64, callee: Option<&str>) -> Pjsua {
+        let host = format!("192.0.2.{}", demo.host().octets()[3]);
+        let dir = scratch(&format!("pjsua-{}-{host}", demo.net));
+        tone::write_as(&dir.join("tone.wav"), hertz, 60, (8_000, 1));
+        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/pjsua.py");
+        let (server, name) = (demo.sip(node).to_string(), format!("{}@{}", account.number, account.domain));
+        let (script, folder) = (script.to_string_lossy(), dir.to_string_lossy().into_owned());
+        let mut arguments = vec![&*script, &host, DELAY_MS, &server, &name, &account.password, &folder];
+        arguments.extend(callee);
+        // `deploy/install/python.sh` makes it, beside the build directory's `tmp`.
+        let python = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../python/bin/python");
+        let log = std::fs::File::create(dir.join("log")).expect("a log");
+        let out = log.try_clone().expect("a log");
+        Pjsua { _process: Guarded::start(&python, &arguments, out.into(), log.into()), dir }
+    }
+
+    /// For each 20 ms that the phone has played so far, whether it held this tone.
+    pub fn frames_with(&self, hertz: f64) -> Vec<bool> {
+        // The header's lengths are written only when the recording ends.
+        let bytes = std::fs::read(self.dir.join("heard.wav")).unwrap_or_default();
+        let (samples, _) = bytes.get(44..).unwrap_or_default().as_chunks();
+        let samples: Vec<f64> = samples.iter().map(|pair| i16::from_le_bytes(*pair).into()).collect();
+        let has_tone = |frame: &[f64]| {
+            let step = std::f64::consts::TAU * hertz / 8_000.0;
+            let part = |wave: fn(f64) -> f64| {
+                (0..).zip(frame).map(|(at, x)| x * wave(step * f64::from(at))).sum::<f64>()
+            };
+            part(f64::sin).hypot(part(f64::cos)) / (FRAME / 2) as f64 > 1_000.0
+        };
+        samples.chunks_exact(FRAME).map(has_tone).collect()
+    }
+
+    pub fn log(&self) -> String {
+        std::fs::read_to_string(self.dir.join("log")).unwrap_or_default()
+    }
+}
+
+/// The longest run of frames without the tone.
+pub fn longest_gap(frames: &[bool]) -> Duration {
+    let longest = frames.split(|has_tone| *has_tone).map(<[bool]>::len).max().unwrap_or(0);
+    Duration::from_millis(20 * longest as u64)
+}

@@ -1,0 +1,16 @@
+//! Time limits. `make test` runs many clusters on shared cores, where a process can be held up for a second, so it only
+//! catches what is far off. `make chaos` runs the same tests one at a time and holds them to the exact limits.
+
+use std::time::Duration;
+
+const SLACK: Duration = Duration::from_secs(3);
+
+/// Whether exact limits apply: `TANDEM_EXACT_TIMING=1`.
+pub fn is_exact() -> bool {
+    std::env::var_os("TANDEM_EXACT_TIMING").is_some_and(|value| value == "1")
+}
+
+/// The limit that applies in this run.
+pub fn limit(exact: Duration) -> Duration {
+    if is_exact() { exact } else { exact + SLACK }
+}
