@@ -31,7 +31,7 @@ for name in $(grep -o 'alert: .*' deploy/prometheus/alerts.yaml | sed 's/alert: 
 done
 
 say "each runbook that is named is there"
-for book in $(grep -rhoE 'deploy/[a-zA-Z/-]+\.md' deploy src cluster/src api/src README.md | sort -u); do
+for book in $(grep -rhoE '(deploy|docs)/[a-zA-Z/-]+\.md' deploy src cluster/src api/src README.md | sort -u); do
     [ -f "$book" ] || { say "no $book"; exit 1; }
 done
 

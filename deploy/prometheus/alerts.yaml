@@ -99,13 +99,19 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} refused calls for want of RTP ports: widen rtp.ports"
-          runbook: deploy/README.md
+          runbook: docs/operations/monitoring.md
       - alert: TandemActorsGivenUp
         expr: increase(tandem_actor_given_up_total{job="tandem"}[15m]) > 0
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} ended a call or registration that panicked again and again: report data/fixtures"
-          runbook: deploy/README.md
+          runbook: docs/operations/monitoring.md
+      - alert: TandemServicePanics
+        expr: increase(tandem_service_restarts_total{job="tandem"}[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} restarted the service {{ $labels.service }} after a panic: report its log"
+          runbook: docs/operations/monitoring.md
       - alert: TandemCallsNotTakenOver
         expr: increase(tandem_calls_not_taken_over_total{job="tandem"}[5m]) > 0
         labels: {severity: page}

@@ -169,7 +169,7 @@ tests:
           - exp_labels: {severity: page, job: tandem, instance: n1}
             exp_annotations:
               summary: "n1 refused calls for want of RTP ports: widen rtp.ports"
-              runbook: deploy/README.md
+              runbook: docs/operations/monitoring.md
       - eval_time: 6m
         alertname: TandemRenewalsMissed
         exp_alerts:
@@ -195,4 +195,18 @@ tests:
           - exp_labels: {severity: ticket, job: tandem, instance: n1}
             exp_annotations:
               summary: "n1 ended a call or registration that panicked again and again: report data/fixtures"
-              runbook: deploy/README.md
+              runbook: docs/operations/monitoring.md
+  - interval: 1m
+    input_series:
+      - series: tandem_service_restarts_total{job="tandem", instance="n1", service="mail"}
+        values: 0 0 0 1 1 1
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: TandemServicePanics
+      - eval_time: 5m
+        alertname: TandemServicePanics
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: tandem, instance: n1, service: mail}
+            exp_annotations:
+              summary: "n1 restarted the service mail after a panic: report its log"
+              runbook: docs/operations/monitoring.md

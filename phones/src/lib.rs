@@ -13,4 +13,5 @@ pub mod measure;
 pub mod media;
 pub mod message;
 pub mod register;
+pub mod signal;
 pub mod watch;

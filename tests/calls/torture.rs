@@ -1,6 +1,7 @@
 //! The messages of `tests/data/sip`, made after RFC 4475 and RFC 5118: what a node says to each, in one datagram, and over TCP octet by octet.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::SOON;
 use crate::support::demo::Demo;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -43,6 +44,7 @@ const OUTCOMES: &[(u16, &[&str])] = &[
 /// A datagram has an end of its own, a stream only what its messages say.
 const OF_DATAGRAMS: [(u16, &str); 2] = [(401, "invite_of_rfc_2543"), (400, "content_length_too_long")];
 
+/// How long an answer that must not come is waited for.
 const WAIT: Duration = Duration::from_millis(700);
 
 #[test]
@@ -53,6 +55,8 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
         let all = OUTCOMES.iter().flat_map(|(status, names)| names.iter().map(|name| (*status, *name)));
         all.chain(more.iter().copied()).map(|(status, name)| (name.to_owned(), status)).collect()
     };
+    let (by_udp, by_tcp) =
+        (expected(&OF_DATAGRAMS), expected(&OF_DATAGRAMS.map(|(_, name)| (SILENCE, name))));
     let (udp, tcp) = std::thread::scope(|scope| {
         let asks: Vec<_> = files
             .iter()
@@ -60,8 +64,11 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
             .map(|((name, message), host)| {
                 let [a, b, c, _] = demo.host().octets();
                 let (from, to) = (SocketAddrV4::new([a, b, c, host].into(), 5060), demo.sip(1));
-                let ask =
-                    scope.spawn(move || (in_a_datagram(message, from, to), octet_by_octet(message, to)));
+                let [by_udp, by_tcp] =
+                    [&by_udp, &by_tcp].map(|wanted| if wanted[name] == SILENCE { WAIT } else { SOON });
+                let ask = scope.spawn(move || {
+                    (in_a_datagram(message, from, to, by_udp), octet_by_octet(message, to, by_tcp))
+                });
                 (name.clone(), ask)
             })
             .collect();
@@ -73,8 +80,8 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
         }
         (udp, tcp)
     });
-    assert_eq!(udp, expected(&OF_DATAGRAMS), "in a datagram");
-    assert_eq!(tcp, expected(&OF_DATAGRAMS.map(|(_, name)| (SILENCE, name))), "octet by octet");
+    assert_eq!(udp, by_udp, "in a datagram");
+    assert_eq!(tcp, by_tcp, "octet by octet");
     what_comes_before_garbage_is_answered(&files["branch_is_only_the_cookie"], demo.sip(1));
 }
 
@@ -92,15 +99,15 @@ fn files(kind: &str) -> Vec<(String, Vec<u8>)> {
 }
 
 /// From the port to which answers go whatever the message's Via says of its sender.
-fn in_a_datagram(message: &[u8], from: SocketAddrV4, to: SocketAddrV4) -> u16 {
+fn in_a_datagram(message: &[u8], from: SocketAddrV4, to: SocketAddrV4, wait: Duration) -> u16 {
     let socket = UdpSocket::bind(from).expect("a free port");
-    socket.set_read_timeout(Some(WAIT)).expect("a socket");
+    socket.set_read_timeout(Some(wait)).expect("a socket");
     socket.send_to(message, to).expect("sent");
     let mut answer = [0; 4_096];
     socket.recv(&mut answer).map_or(SILENCE, |len| status(&answer[..len]))
 }
 
-fn octet_by_octet(message: &[u8], to: SocketAddrV4) -> u16 {
+fn octet_by_octet(message: &[u8], to: SocketAddrV4, wait: Duration) -> u16 {
     let mut connection = TcpStream::connect(to).expect("the node listens");
     connection.set_nodelay(true).expect("a socket");
     for octet in message {

@@ -78,7 +78,6 @@ fn emergency_call_connects(demo: &Demo, carrier: &mut Phone, at: SocketAddrV4) {
             "{message:?}"
         );
     }
-    carrier.acknowledged(&inc);
     caller.hang_up(&mut out);
     carrier.ended(&inc);
 }

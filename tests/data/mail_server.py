@@ -20,8 +20,11 @@ class Mails:
     async def handle_DATA(self, server, session, envelope):
         if (folder / "refuse").exists():
             return "451 4.3.0 not now"
-        (folder / f"{next(numbers)}.eml").write_bytes(envelope.content)
-        if (folder / "forget").exists():
+        forgets = (folder / "forget").exists()
+        written = folder / "new"
+        written.write_bytes(envelope.content)
+        written.rename(folder / f"{next(numbers)}.eml")
+        if forgets:
             server.transport.abort()
         return "250 OK"
 

@@ -133,7 +133,7 @@ impl Recording {
         for (at, heard) in self.samples.windows(length).enumerate() {
             // Silence need not be compared.
             if present > loudness / 10.0 {
-                let common: f64 = heard.iter().zip(sought).map(|(a, b)| f64::from(*a) * f64::from(*b)).sum();
+                let common = tandem_phones::signal::correlation(heard, sought);
                 best = best.max(common / (present * loudness).sqrt());
             }
             let next = self.samples.get(at + length).copied().unwrap_or(0);

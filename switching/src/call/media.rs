@@ -368,7 +368,7 @@ impl Call {
         for end in plan.ends.iter_mut().filter(|_| talks) {
             let leg = if end.end == callee.media.end { callee } else { &self.caller };
             end.keys = leg.may_key().then(|| leg.event_number()).flatten();
-            end.keepalive = leg.keepalive();
+            end.keepalive = leg.keepalive().filter(|_| end.may_receive);
         }
         plan.watch_silence = talks && !held;
         if self.are_unlike(callee) {
