@@ -11,6 +11,7 @@ mod devices;
 mod doctor;
 mod drain;
 mod invoices;
+mod move_data;
 mod objects;
 mod owner;
 mod rates;
@@ -51,6 +52,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Node(NodeCommand::Undrain { node, remote }) => {
             with(&remote, |client| drain::undrain(client, node, remote.format()))
         }
+        Command::Node(NodeCommand::MoveData { from, to }) => move_data::run(&from, &to),
         Command::Cluster(command) => run_cluster(command),
         Command::Apply { file, dry_run, prune, remote } => {
             with(&remote, |client| config_file::apply(client, &file, dry_run, prune, remote.format()))

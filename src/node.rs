@@ -186,6 +186,15 @@ fn start_hint(config: &Config, error: &StartError) -> String {
             format!("its pid is in tandem.pid: in /run/tandem if systemd started it, else beside {file}")
         }
         StartError::Listen { .. } => format!("end what has the address, or change cluster.listen in {file}"),
+        StartError::Format0(_) | StartError::Newer(_) => "see docs/operations/upgrades.md".to_owned(),
+        // Raft passes on the state machine's refusal only as text.
+        StartError::Raft(why) if why.contains("install a newer one") => {
+            "the data is not damaged: see docs/operations/upgrades.md".to_owned()
+        }
+        StartError::Moved { .. } => {
+            format!("set node.data in {file} to the new directory; if the move was interrupted, run it again")
+        }
+        StartError::MoveIncomplete(_) => String::new(),
         _ => "deploy/runbooks/node-lost.md says what to do".to_owned(),
     }
 }

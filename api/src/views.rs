@@ -48,9 +48,9 @@ pub(crate) fn tenant_name(state: &State, id: TenantId) -> String {
     state.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
 }
 
-/// A node's name; one that was removed is shown by its id.
+/// A node's name, also after the node was removed.
 pub(crate) fn node_name(state: &State, id: NodeId) -> String {
-    state.nodes.get(&id).map_or_else(|| id.to_string(), |node| node.name.clone())
+    state.node_name(id)
 }
 
 /// Who did something: `node:<name>`, `token:<id>` or `user:<email>`.

@@ -56,10 +56,33 @@ pub enum StartError {
     NotPrepared(String),
     /// A copy of a node's directory, which has another node's name.
     #[error(
-        "{0} is a copy of a node's data directory: only the original may act under its name; join as a new node, in an \
-         empty directory, and if the original is lost, remove it by `tandem cluster remove`"
+        "{0} is a copy of a node's data directory: only the original may act under its name. To move the original to \
+         another disk, use `tandem node move-data`. Otherwise join as a new node, in an empty directory, and if the \
+         original is lost, remove it by `tandem cluster remove`"
     )]
     Copied(String),
+    /// The directory was the source of a move.
+    #[error("{path} was moved to {to} by `tandem node move-data`, and no node starts on it again")]
+    Moved {
+        /// The old directory.
+        path: String,
+        /// The new directory.
+        to: String,
+    },
+    /// The directory is the target of a move that was interrupted.
+    #[error("the move to {0} was interrupted: run the same `tandem node move-data` again")]
+    MoveIncomplete(String),
+    /// The directory is of format 0, which only a backup and a restore can migrate.
+    #[error(
+        "{0} holds data of format 0 (commit e41f597), which this release does not open. The directory is intact and \
+         unchanged: keep it. To migrate: (1) start the cluster with the old release; (2) run `tandem backup FILE` \
+         with the old release; (3) stop all nodes; (4) run `tandem restore FILE` with this release, into an empty \
+         data directory; (5) join the other nodes with empty data directories"
+    )]
+    Format0(String),
+    /// A later release wrote the directory.
+    #[error("{0}. The data is not damaged: use the release that wrote it, or a later one")]
+    Newer(String),
     /// Its node was told that it was removed.
     #[error(
         "{0} is of a node that was removed from its cluster for good: it joins as a new one, in an empty directory"

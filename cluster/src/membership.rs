@@ -6,5 +6,6 @@ pub(crate) mod identity;
 pub(crate) mod invitation;
 pub(crate) mod lost;
 pub(crate) mod member;
+pub(crate) mod names;
 pub(crate) mod newest_seen;
 pub(crate) mod setup;

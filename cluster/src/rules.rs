@@ -1,12 +1,29 @@
 //! The newest rules that this process follows, and what it reads by them.
 
 use tandem_record::{Record, Rules, Unreadable, decode, decode_skipping};
+use tandem_state::snapshot::SnapshotError;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Principal, Refusal};
 
 /// Reads what is stored and applied: what a later release added is an error.
 pub(crate) fn read_stored<T: Record>(bytes: &[u8]) -> Result<T, Unreadable> {
     decode(bytes, Rules(newest()))
+}
+
+/// Whether decoding failed on a field or variant of a later release.
+pub(crate) fn is_newer(error: &Unreadable) -> bool {
+    matches!(error, Unreadable::UnknownField { .. } | Unreadable::UnknownVariant { .. })
+}
+
+/// Whether a snapshot cannot be read because a later release wrote it.
+pub(crate) fn is_newer_snapshot(error: &SnapshotError) -> bool {
+    match error {
+        SnapshotError::UnknownLayout(_) | SnapshotError::UnknownRules(_) | SnapshotError::UnknownTable(_) => {
+            true
+        }
+        SnapshotError::Unreadable(error) => is_newer(error),
+        SnapshotError::Damaged(_) => false,
+    }
 }
 
 /// Reads what another node says: what a later release added to it is skipped.

@@ -11,6 +11,7 @@ use tokio::sync::{broadcast, watch};
 use crate::feed::FeedItem;
 use crate::leadership::clock::{Clock, boot_us, wall_ms};
 use crate::leadership::lease::Leases;
+use crate::membership::names::Names;
 use crate::proposals::pending::Pending;
 use crate::raft::StoredMembership;
 use crate::reports::status::Joining;
@@ -32,6 +33,8 @@ pub(crate) struct Shared {
     /// Processes of other nodes that have died, by the word of who waited for them.
     deaths: Mutex<BTreeMap<NodeId, Incarnation>>,
     clock: Mutex<Clock>,
+    /// The names of present and former nodes. Held while `view` is replaced.
+    names: Mutex<Names>,
     /// States right after the last `Tick`s: positions at which nodes can be compared.
     kept: Mutex<VecDeque<(u64, State)>>,
 }
@@ -56,6 +59,7 @@ impl Shared {
             refused: Mutex::default(),
             deaths: Mutex::default(),
             clock: Mutex::default(),
+            names: Mutex::default(),
             kept: Mutex::default(),
         }
     }
@@ -87,11 +91,28 @@ impl Shared {
             self.clock().saw(state.time, boot_us());
         }
         self.leases.applied(state);
-        self.view.store(Arc::new(state.clone()));
+        self.store_view(state);
         if self.membership.load().log_id() != membership.log_id() {
             self.membership.store(Arc::new(membership.clone()));
         }
         self.applied.send_replace(applied);
+    }
+
+    fn store_view(&self, state: &State) {
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        for node in state.nodes.values() {
+            if names.get(&node.id) != Some(&node.name) {
+                names.insert(node.id, node.name.clone());
+            }
+        }
+        self.view.store(Arc::new(State { node_names: names.clone(), ..state.clone() }));
+    }
+
+    /// Adds names from the archive to the view.
+    pub(crate) fn learn_names(&self, found: Names) {
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        names.extend(found);
+        self.view.store(Arc::new(State { node_names: names.clone(), ..State::clone(&self.view.load()) }));
     }
 
     /// Tells this node's proposers what came of their proposals.

@@ -45,6 +45,14 @@ pub(crate) enum NodeCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Move a stopped node's data directory, for example to another disk; run it again after an interruption
+    #[command(after_help = "Example:\n  tandem node move-data /var/lib/tandem/data /mnt/new-disk/tandem")]
+    MoveData {
+        /// The node's data directory
+        from: PathBuf,
+        /// An empty or new directory
+        to: PathBuf,
+    },
 }
 
 #[derive(Debug, Subcommand)]

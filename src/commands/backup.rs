@@ -5,7 +5,7 @@ use std::io::{BufReader, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
-use tandem_cluster::{BackupHead, RestoreError};
+use tandem_cluster::{BackupHead, RestoreError, Restored};
 
 use super::owner::go_on_as_owner;
 use crate::client::Client;
@@ -48,8 +48,11 @@ pub(super) async fn restore(file: &Path, config: &Path) -> anyhow::Result<()> {
     let from = File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?;
     go_on_as_owner(&config.data)?;
     let restored = tandem_cluster::restore(&config.data, BufReader::new(from), &passphrase).await;
-    let (made, head) = restored.map_err(explained)?;
-    print(&format!("{}\n", made.cluster_id))?;
+    let Restored { node, head, is_migrated } = restored.map_err(explained)?;
+    print(&format!("{}\n", node.cluster_id))?;
+    if is_migrated {
+        progress("migrated the backup from format 0 (commit e41f597) to the current format");
+    }
     progress(&told(&head, &config));
     Ok(())
 }
@@ -73,6 +76,9 @@ fn explained(error: RestoreError) -> anyhow::Error {
         RestoreError::Directory(_) => "restore makes a new node: give it an empty data directory",
         RestoreError::Io(_) | RestoreError::Sealed(_) => {
             "check the passphrase and the file; nothing was made"
+        }
+        RestoreError::Newer(_) => {
+            "restore it with the release that wrote it, or a later one; nothing was made"
         }
         RestoreError::Damaged(_) => "take another backup file; nothing was made",
     };

@@ -4,7 +4,7 @@ use std::io::BufRead;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use tandem_cluster::{Remains, RescueError};
+use tandem_cluster::{Remains, RescueError, StartError};
 
 use super::owner::go_on_as_owner;
 use crate::config::Config;
@@ -57,6 +57,10 @@ fn told(remains: &Remains, lost: &[String], now: Duration) -> String {
 
 fn explained(error: RescueError) -> anyhow::Error {
     let todo = match &error {
+        RescueError::Directory(StartError::Format0(_)) => {
+            "if the old cluster has no quorum, run force-quorum with the old release first"
+        }
+        RescueError::Directory(StartError::Newer(_)) => "",
         RescueError::Directory(_) => "the node must be stopped, and its data directory whole",
         RescueError::NoVoter(_) => "use the directory of a node that voted",
         RescueError::NoSuchVoter { .. } | RescueError::NotNamed(_) => "name every other voter with --lost",

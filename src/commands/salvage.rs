@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::json;
 use tandem_api::views::{SalvageView, StatusView};
+use tandem_cluster::StartError;
 
 use crate::cli::Format;
 use crate::client::Client;
@@ -15,8 +16,8 @@ const BATCH: usize = 100;
 
 /// Sends the CDRs of a stopped node's data directory to the cluster.
 pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow::Result<()> {
-    let todo = "name the data directory of a stopped node, as its config does";
-    let found = tandem_cluster::salvage(&data).await.map_err(|error| refused(error.to_string(), todo))?;
+    let found = tandem_cluster::salvage(&data).await;
+    let found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let ours = found.cluster_id.to_string();
     if status.cluster_id != ours {
@@ -37,6 +38,14 @@ pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow
     match told.different.is_empty() && told.of_no_tenant.is_empty() {
         true => Ok(()),
         false => Err(refused("not all CDRs could be brought over", "compare those that are named by hand")),
+    }
+}
+
+fn advice(error: &StartError) -> &'static str {
+    match error {
+        StartError::Format0(_) => "salvage its CDRs with the old release, before the backup",
+        StartError::Newer(_) => "",
+        _ => "name the data directory of a stopped node, as its config does",
     }
 }
 

@@ -123,6 +123,9 @@ pub struct State {
     pub key_expiries: OrdMap<(ClusterTime, crate::Principal, String), ()>,
     /// Derived: how many of the idempotency keys are of nodes.
     pub node_keys: usize,
+    /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
+    /// cluster publishes have them. Use [`State::node_name`].
+    pub node_names: OrdMap<NodeId, String>,
 }
 
 /// What a tenant uses now.
@@ -214,6 +217,7 @@ impl Default for State {
             expiries: OrdMap::new(),
             key_expiries: OrdMap::new(),
             node_keys: 0,
+            node_names: OrdMap::new(),
         }
     }
 }
@@ -222,6 +226,12 @@ impl State {
     /// Whether this release knows the rules in force. One that does not would come to another state than the others.
     pub fn knows_its_rules(&self) -> bool {
         self.apply_version <= NEWEST_APPLY_VERSION
+    }
+
+    /// The name of a present or former node, or its id if the name is unknown.
+    pub fn node_name(&self, id: NodeId) -> String {
+        let name = self.nodes.get(&id).map(|node| &node.name).or_else(|| self.node_names.get(&id));
+        name.map_or_else(|| id.to_string(), String::clone)
     }
 
     /// The tenant of a SIP domain (in any case).

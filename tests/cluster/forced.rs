@@ -92,7 +92,9 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     let lost = demo.dir.join("n1/data").to_string_lossy().into_owned();
     let (code, out, error) = demo.cli(3, &["salvage", &lost]);
     assert_eq!((code, out.as_str()), (0, "1 CDRs brought over, 0 were known\n"), "{error}");
-    assert_eq!(demo.cdrs(3, &a, &b.number).len(), 1);
+    let salvaged = demo.cdrs(3, &a, &b.number);
+    assert_eq!(salvaged.len(), 1);
+    assert_eq!(salvaged[0]["node"], "n1", "a lost node keeps its name");
     let (code, out, error) = demo.cli(3, &["salvage", &lost]);
     assert_eq!((code, out.as_str()), (0, "0 CDRs brought over, 1 were known\n"), "{error}");
 

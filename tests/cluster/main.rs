@@ -8,6 +8,7 @@ mod doctor;
 mod forced;
 mod leases;
 mod members;
+mod node_names;
 mod quorum;
 mod replace;
 mod service;

@@ -7,5 +7,7 @@ mod backup;
 mod disks;
 mod kill;
 mod linear;
+mod move_data;
+mod released;
 #[path = "../support/mod.rs"]
 mod support;

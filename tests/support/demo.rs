@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 #[allow(unused_imports, reason = "each test binary uses a part of it")]
-pub use process::{Guarded, Settings, clock_off, release_of_rules, tandem};
+pub use process::{Guarded, Settings, clock_off, other_binary, release_of_rules, tandem};
 use process::{parent, stands_still, started};
 
 /// Extensions per tenant of the tests' own apply file, from 101.
@@ -174,6 +174,26 @@ impl Demo {
         }
     }
 
+    /// Starts the prepared node in `dir/n1` as a cluster of one, and waits until it is ready.
+    pub fn start_single(net: u8, dir: PathBuf, token: &str, settings: &Settings) -> Demo {
+        let config = dir.join("n1/tandem.toml").to_string_lossy().into_owned();
+        let log = std::fs::File::create(dir.join("n1/tandem.log")).expect("a log");
+        let process = started(&["node", "run", "--config", &config], settings, Stdio::null(), log.into());
+        let demo = Demo {
+            accounts: Vec::new(),
+            token: token.to_owned(),
+            dir,
+            net,
+            given: AtomicUsize::new(0),
+            hosts: AtomicU8::new(50),
+            process: Mutex::new(process),
+            restarted: Mutex::new(Vec::new()),
+        };
+        let what = format!("the node in {} is ready", demo.dir.display());
+        eventually(SOON * 3, &what, || (demo.get(1, "/readyz").ok()?.0 == 200).then_some(()));
+        demo
+    }
+
     /// Every account of the cluster.
     pub fn accounts(&self) -> &[Account] {
         &self.accounts
@@ -256,12 +276,19 @@ impl Demo {
 
     /// Listens to the operator's event stream of a node from now on.
     pub fn events(&self, node: u8) -> Events {
+        self.stream(node, "/v1/events")
+    }
+
+    /// The same from the first event in the archive.
+    pub fn all_events(&self, node: u8) -> Events {
+        self.stream(node, "/v1/events?last_event_id=0.0")
+    }
+
+    fn stream(&self, node: u8, path: &str) -> Events {
         let address = SocketAddrV4::new(Ipv4Addr::new(127, 0, self.net, node), 8080);
         let mut stream = TcpStream::connect(address).expect("the API listens");
-        let request = format!(
-            "GET /v1/events HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\n\r\n",
-            self.token
-        );
+        let request =
+            format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\n\r\n", self.token);
         stream.write_all(request.as_bytes()).expect("a request");
         let told = Events::default();
         let heard = told.clone();

@@ -80,8 +80,7 @@ pub struct OtherView {
 
 impl CheckupView {
     pub(crate) fn of(view: &State, node: NodeId, findings: Vec<Finding>) -> CheckupView {
-        let name =
-            |id: NodeId| view.nodes.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone());
+        let name = |id: NodeId| view.node_name(id);
         let others = view.nodes.values().filter(|record| record.id != node);
         CheckupView {
             node: name(node),

@@ -18,11 +18,11 @@ use crate::leadership::election::{self, Observed};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::Heard;
 use crate::leadership::{abdicate, leader, slow_disk};
-use crate::membership::identity::{self, DirectoryLock, Identity, IdentityError, raise_incarnation};
+use crate::membership::identity::{DirectoryLock, Identity, IdentityError, raise_incarnation};
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
-use crate::membership::member;
 use crate::membership::newest_seen::NewestSeen;
+use crate::membership::{member, names};
 use crate::node::{Node, PeerFetch, follow_addresses};
 use crate::proposals::propose;
 use crate::proposals::propose::Proposer;
@@ -31,6 +31,7 @@ use crate::raft::log::Log;
 use crate::raft::machine::Machine;
 use crate::raft::network::Network;
 use crate::raft::snapshot::SnapshotFiles;
+use crate::recovery::directory;
 use crate::reports::books::{self, Verdict};
 use crate::rpc::client::{Caller, Peers};
 use crate::rpc::handshake::{Client, Start, random_number};
@@ -73,9 +74,7 @@ struct Stores {
 pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     config.timing.terms().check()?;
     let data = &config.data.clone();
-    if !identity::exists(data) {
-        return Err(StartError::NotPrepared(data.display().to_string()));
-    }
+    directory::check(data)?;
     if was_removed(data) {
         return Err(StartError::Removed(data.display().to_string()));
     }
@@ -101,6 +100,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
 
     let stop = watch::Sender::new(false);
     let shared = Arc::new(Shared::new(identity.node, incarnation, config.timing.terms()));
+    shared.learn_names(names::Cache::load(data).names());
     let newest_seen = Arc::new(NewestSeen::new(Arc::clone(&shared)));
     let (term, position) = stores.log.end();
     let start = Start { incarnation, process: drawn(data)?, term, position };
@@ -171,6 +171,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "file-replication", files::tend);
     tasks::restarted(&node, "node-certificate", renewal::tend);
     tasks::restarted(&node, "cluster-keys", keys::tend);
+    tasks::restarted(&node, "node-names", names::tend);
     tasks::restarted(&node, "lost-nodes", lost::look);
     tasks::restarted(&node, "ledger-reconciliation", books::tend);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");
@@ -296,8 +297,9 @@ async fn start_raft(node: &Arc<Node>, stores: Stores) -> Result<Raft, StartError
     });
     let (shared, health) = (Arc::clone(&node.shared), Arc::clone(&node.health));
     stores.snapshots.check_covers(stores.log.begins_after())?;
-    let machine = Machine::open(stores.archive, stores.snapshots, shared, fetch, health)
-        .map_err(|e| StartError::Damaged(e.to_string()))?;
+    let machine = Machine::open(stores.archive, stores.snapshots, shared, fetch, health).map_err(|e| {
+        e.downcast::<SegmentError>().map_or_else(|e| StartError::Damaged(e.to_string()), Into::into)
+    })?;
     let config = raft_config(node.identity.cluster.to_string(), node.timing);
     let config = Arc::new(config.validate().map_err(|e| raft_error(&e))?);
     let part_bytes = node.timing.snapshot_part_bytes;
@@ -362,6 +364,7 @@ impl From<SegmentError> for StartError {
     fn from(error: SegmentError) -> StartError {
         match error {
             SegmentError::Io { path, source } => StartError::Io { path: path.display().to_string(), source },
+            newer @ SegmentError::Newer { .. } => StartError::Newer(newer.to_string()),
             other => StartError::Damaged(other.to_string()),
         }
     }

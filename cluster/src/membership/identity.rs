@@ -96,7 +96,7 @@ pub(crate) enum Copies {
     NotTold,
 }
 
-const FILE: &str = "identity.json";
+pub(crate) const FILE: &str = "identity.json";
 const LAYOUT: u32 = 2;
 
 /// Whether a directory holds a node.
@@ -111,16 +111,22 @@ impl Identity {
         let beside = path.with_extension("new");
         let write = || {
             let _ = std::fs::remove_file(&beside);
-            let mut file = File::options().create_new(true).write(true).mode(0o600).open(&beside)?;
-            let birth = Birth::of(&file)?;
-            file.write_all(&serde_json::to_vec_pretty(&self.written(birth))?)?;
-            file.sync_all()?;
+            let copies = self.write_new(&beside)?;
             std::fs::rename(&beside, &path)?;
-            Ok(if birth.is_some() { Copies::Told } else { Copies::NotTold })
+            Ok(copies)
         };
         let copies = write().map_err(|e| SegmentError::io(&path, e))?;
         sync_directory(data)?;
         Ok(copies)
+    }
+
+    /// Writes and flushes a new identity file. It stays valid when it is renamed.
+    pub(crate) fn write_new(&self, path: &Path) -> io::Result<Copies> {
+        let mut file = File::options().create_new(true).write(true).mode(0o600).open(path)?;
+        let birth = Birth::of(&file)?;
+        file.write_all(&serde_json::to_vec_pretty(&self.written(birth))?)?;
+        file.sync_all()?;
+        Ok(if birth.is_some() { Copies::Told } else { Copies::NotTold })
     }
 
     fn written(&self, birth: Option<Birth>) -> Written {
@@ -153,8 +159,13 @@ impl Identity {
         let io = |e| SegmentError::io(&path, e);
         let rot = |what: &str| SegmentError::rot(&path, 0, what);
         let file = File::open(&path).map_err(io)?;
-        let written: Written =
+        let json: serde_json::Value =
             serde_json::from_reader(io::BufReader::new(&file)).map_err(|e| rot(&e.to_string()))?;
+        let layout = json.get("layout").and_then(serde_json::Value::as_u64);
+        if let Some(layout) = layout.filter(|layout| *layout > u64::from(LAYOUT)) {
+            return Err(SegmentError::newer(&path, format!("it has layout {layout}")));
+        }
+        let written: Written = serde_json::from_value(json).map_err(|e| rot(&e.to_string()))?;
         let identity = Identity::of(&written).ok_or_else(|| rot("a field makes no sense"))?;
         let is_original = written.birth.is_none() || written.birth == Birth::of(&file).map_err(io)?;
         Ok((identity, is_original))

@@ -259,7 +259,7 @@ fn refuse_used(data: &Path, names: &[OsString]) -> Result<(), InitError> {
 }
 
 /// A lock alone is what an attempt left behind that was refused, and a disk of its own begins with `lost+found`.
-fn is_of_nobody(name: &OsStr) -> bool {
+pub(crate) fn is_of_nobody(name: &OsStr) -> bool {
     name == LOCK || name == "lost+found"
 }
 

@@ -64,7 +64,7 @@ impl Log {
             Segments::open(disk, directory, segment_bytes, true, &mut |number, location, payload| {
                 let record = read_stored::<LogRecord>(payload).map_err(|error| {
                     let path = directory.join(format!("{:020}.seg", location.segment));
-                    SegmentError::rot(&path, location.offset, error.to_string())
+                    SegmentError::unreadable(&path, location.offset, &error)
                 })?;
                 scan(&mut index, record, number, location, &mut oldest_hole)
                     .map_err(|what| SegmentError::rot(directory, location.offset, what))

@@ -125,6 +125,7 @@ impl Machine {
         })
         .await?;
         self.shared.fetches(None);
+        self.shared.learn_names(self.archive.fetched_names());
         self.state = state;
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();

@@ -19,7 +19,7 @@ use tandem_state::State;
 
 use super::records::SnapshotMetaRecord;
 use super::{Snapshot, SnapshotMeta};
-use crate::rules::{newest, read_stored};
+use crate::rules::{is_newer_snapshot, newest, read_stored};
 use crate::storage::disk::{Disk, put_in_place};
 use crate::storage::segment::SegmentError;
 use writing::Writing;
@@ -64,7 +64,11 @@ impl SnapshotFile {
         let bytes = self.read_at(0, whole).map_err(|e| SegmentError::io(&self.path, e))?;
         let (meta, state) = split(&bytes).map_err(|what| SegmentError::rot(&self.path, 0, what))?;
         let state = State::decode_snapshot(state, Rules(newest()));
-        Ok((meta, state.map_err(|e| SegmentError::rot(&self.path, 0, e.to_string()))?))
+        let state = state.map_err(|error| match is_newer_snapshot(&error) {
+            true => SegmentError::newer(&self.path, error),
+            false => SegmentError::rot(&self.path, 0, error.to_string()),
+        });
+        Ok((meta, state?))
     }
 
     /// Whether its checksum is right.

@@ -4,6 +4,7 @@
 //! sealed by; all of it sealed by a passphrase ([`seal`]). A restored cluster has another id and another CA: nodes and certificates of
 //! the old one mean nothing to it, so that both may live. It has the old one's cluster keys, for what they seal.
 
+mod format0;
 mod seal;
 
 use std::collections::BTreeSet;
@@ -24,12 +25,13 @@ use tandem_state::{
 
 use crate::config::Timing;
 use crate::membership::identity::Identity;
+use crate::membership::names;
 use crate::membership::setup::{InitError, Initialised};
 use crate::node::Node;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::rpc::handshake::Key;
-use crate::rules::{newest, read_stored};
+use crate::rules::{is_newer, is_newer_snapshot, newest, read_stored};
 use crate::storage::archive::record::{STREAMS, Stored};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
@@ -103,6 +105,20 @@ pub enum RestoreError {
     /// What is in it doesn't fit together.
     #[error("the backup is damaged: {0}")]
     Damaged(String),
+    /// Only a later release can read it.
+    #[error("the backup was written by a newer release ({0})")]
+    Newer(String),
+}
+
+/// The result of a restore.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Restored {
+    /// The new cluster and its first node.
+    pub node: Initialised,
+    /// The backup's cluster, log position and record counts.
+    pub head: BackupHead,
+    /// The backup was of format 0, and was migrated.
+    pub is_migrated: bool,
 }
 
 /// Bytes of the state, or of records, in one part.
@@ -203,18 +219,18 @@ fn put(to: &mut impl Write, part: &Part) -> io::Result<()> {
 
 /// Prepares `data` as the first node of a new cluster with the state and archive of a backup, offline. Its calls are ended, its
 /// phones must register again, its tokens hold.
-pub async fn restore(
-    data: &Path,
-    from: impl Read,
-    passphrase: &str,
-) -> Result<(Initialised, BackupHead), RestoreError> {
-    let mut parts = Parts { opener: Opener::new(from, passphrase).map_err(sealed)?, waiting: Vec::new() };
-    let Part::Head(head) = parts.next()? else { return Err(damaged("it begins without a head")) };
+pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<Restored, RestoreError> {
+    let opener = Opener::new(from, passphrase).map_err(sealed)?;
+    let mut parts = Parts { opener, waiting: Vec::new(), migration: None };
+    let Part::Head(head) = parts.first()? else { return Err(damaged("it begins without a head")) };
     let Part::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
     let _lock = crate::membership::setup::claim(data)?;
     match fill(data, &mut parts, keys, &head).await {
         // The identity comes last: a half restored directory holds no node.
-        Ok(identity) => Ok((crate::membership::setup::finish(data, &identity)?, head)),
+        Ok(identity) => {
+            let node = crate::membership::setup::finish(data, &identity)?;
+            Ok(Restored { node, head, is_migrated: parts.migration.is_some() })
+        }
         Err(error) => {
             crate::membership::setup::undo(data);
             Err(error)
@@ -243,7 +259,11 @@ async fn fill(
             Part::State(piece) => encoded.extend(piece),
             Part::Records(stream, records) => {
                 let records = records.into_iter().map(Stored).collect();
-                archive.append_fetched(stream, records).map_err(|e| damaged(&e))?;
+                // The state precedes the records, and tells whether a later release wrote them.
+                archive.append_fetched(stream, records).map_err(|e| match decode_state(&encoded) {
+                    Err(newer @ RestoreError::Newer(_)) if parts.migration.is_none() => newer,
+                    _ => damaged(&e),
+                })?;
                 // No more waits in memory than this part.
                 archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
             }
@@ -263,12 +283,16 @@ async fn fill(
     if sha256(&encoded) != checksum {
         return Err(damaged("the state's checksum does not match"));
     }
-    let mut state = State::decode_snapshot(&encoded, Rules(newest())).map_err(|e| damaged(&e))?;
+    if let Some(migration) = &parts.migration {
+        encoded = migration.state(&encoded).map_err(|e| damaged(&e))?;
+    }
+    let mut state = decode_state(&encoded)?;
     let is_whole =
         |stream: &Stream| state.streams.get(stream).copied().unwrap_or_default() == archive.head(*stream);
     if state.position != head.position || !STREAMS.iter().all(is_whole) {
         return Err(damaged("state and archive are not of the same position"));
     }
+    store_names(data, &state, &archive)?;
     let position = head.position + 1;
     let applied = state.apply_unchecked(position, &without_nodes(&state, identity.node));
     archive.append(&applied.archive).map_err(|e| damaged(&e))?;
@@ -277,6 +301,20 @@ async fn fill(
     let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(|e| damaged(&e))?;
     snapshots.store(&alone(identity.node, position), &state).map_err(|e| damaged(&e))?;
     Ok(identity)
+}
+
+fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
+    State::decode_snapshot(snapshot, Rules(newest())).map_err(|error| match is_newer_snapshot(&error) {
+        true => RestoreError::Newer(error.to_string()),
+        false => damaged(&error),
+    })
+}
+
+/// Keeps the names of the old cluster's nodes, so that the new node has them from its first request.
+fn store_names(data: &Path, state: &State, archive: &ArchiveStore) -> io::Result<()> {
+    let mut known = archive.fetched_names();
+    known.extend(state.nodes.values().map(|node| (node.id, node.name.clone())));
+    names::Cache::new(archive.head(Stream::Events).count, &known).store(data).map_err(io::Error::other)
 }
 
 /// Takes every node of the old cluster out of its state: their calls end, their bindings go.
@@ -303,14 +341,38 @@ fn alone(node: NodeId, position: u64) -> SnapshotMeta {
 struct Parts<R> {
     opener: Opener<R>,
     waiting: Vec<u8>,
+    /// Set if the backup is of format 0.
+    migration: Option<format0::Migration>,
 }
 
 impl<R: Read> Parts<R> {
+    /// The first part, which determines the format.
+    fn first(&mut self) -> Result<Part, RestoreError> {
+        let frame = self.frame()?;
+        self.migration = format0::is_first_frame(&frame).then(Default::default);
+        self.decode(&frame)
+    }
+
     fn next(&mut self) -> Result<Part, RestoreError> {
+        let frame = self.frame()?;
+        self.decode(&frame)
+    }
+
+    fn decode(&mut self, frame: &[u8]) -> Result<Part, RestoreError> {
+        match &mut self.migration {
+            Some(migration) => migration.part(frame).map_err(|e| damaged(&e)),
+            None => read_stored(frame).map_err(|error| match is_newer(&error) {
+                true => RestoreError::Newer(error.to_string()),
+                false => damaged(&error),
+            }),
+        }
+    }
+
+    fn frame(&mut self) -> Result<Vec<u8>, RestoreError> {
         let length = self.take(4)?;
         let length: [u8; 4] = length.try_into().map_err(|_| damaged("a length is missing"))?;
         let length = usize::try_from(u32::from_le_bytes(length)).map_err(|e| damaged(&e))?;
-        read_stored(&self.take(length)?).map_err(|e| damaged(&e))
+        self.take(length)
     }
 
     fn is_at_end(&mut self) -> Result<bool, RestoreError> {
@@ -340,5 +402,8 @@ fn damaged(why: &(impl Display + ?Sized)) -> RestoreError {
 }
 
 fn sealed(error: OpenError) -> RestoreError {
-    RestoreError::Sealed(error.to_string())
+    match error {
+        OpenError::Newer => RestoreError::Newer(error.to_string()),
+        _ => RestoreError::Sealed(error.to_string()),
+    }
 }

@@ -18,11 +18,12 @@ use tokio::net::TcpStream;
 
 use crate::cluster::StartError;
 use crate::config::Timing;
-use crate::membership::identity::{self, DirectoryLock, Fork, Identity, Lost};
+use crate::membership::identity::{DirectoryLock, Fork, Identity, Lost};
 use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
+use crate::storage::segment::SegmentError;
 
 /// What a stopped node's data directory holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -106,6 +107,7 @@ pub async fn force_quorum(data: &Path, lost: &[String]) -> Result<Forced, Rescue
     if crate::security::secrets::was_removed(data) {
         return Err(StartError::Removed(data.display().to_string()).into());
     }
+    super::directory::check(data)?;
     Identity::load(data).map_err(StartError::from)?;
     let mut rescue = Rescue::open(data).await?;
     let forced = match rescue.check(lost).await {
@@ -130,9 +132,7 @@ pub(crate) struct Rescue {
 
 impl Rescue {
     pub(crate) async fn open(data: &Path) -> Result<Rescue, StartError> {
-        if !identity::exists(data) {
-            return Err(StartError::NotPrepared(data.display().to_string()));
-        }
+        super::directory::check(data)?;
         let lock = DirectoryLock::take(data)?.ok_or_else(|| StartError::InUse(data.display().to_string()))?;
         let (identity, _) = Identity::read(data)?;
         let (disk, health) = (crate::storage::disk::system(), Arc::default());
@@ -152,8 +152,13 @@ impl Rescue {
             match entry.payload {
                 EntryPayload::Blank => {}
                 EntryPayload::Normal(batch) => {
-                    let batch = batch.batch().map_err(|e| damaged(&e))?;
+                    let batch =
+                        batch.batch().map_err(|e| SegmentError::unreadable(&data.join("raft"), 0, &e))?;
                     made.extend(state.apply_unchecked(entry.log_id.index, batch).archive);
+                    if state.apply_version > crate::rules::newest() {
+                        let what = format!("state machine version {} is active", state.apply_version);
+                        return Err(SegmentError::newer(data, what).into());
+                    }
                 }
                 EntryPayload::Membership(newer) => membership = newer,
             }

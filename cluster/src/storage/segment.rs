@@ -20,6 +20,7 @@ mod store;
 
 pub(crate) use reader::Reader;
 pub(crate) use reader::{Cursor, Passed};
+pub(crate) use scan::first_record;
 pub(crate) use store::{Location, Segments};
 
 use std::path::{Path, PathBuf};
@@ -58,6 +59,14 @@ pub enum SegmentError {
         /// What is not in it.
         what: String,
     },
+    /// The file is intact, but only a later release can read it.
+    #[error("{path} was written by a newer release ({what})")]
+    Newer {
+        /// The file.
+        path: PathBuf,
+        /// The version, field or variant that this release does not know.
+        what: String,
+    },
     /// An earlier write failed; the store takes nothing more.
     #[error("the store stopped after a failed write: {0}")]
     Stopped(String),
@@ -66,6 +75,18 @@ pub enum SegmentError {
 impl SegmentError {
     pub(crate) fn io(path: &Path, source: std::io::Error) -> SegmentError {
         SegmentError::Io { path: path.to_owned(), source }
+    }
+
+    pub(crate) fn newer(path: &Path, what: impl ToString) -> SegmentError {
+        SegmentError::Newer { path: path.to_owned(), what: what.to_string() }
+    }
+
+    /// The error for a record whose checksum matches, but that cannot be decoded.
+    pub(crate) fn unreadable(path: &Path, offset: u64, error: &tandem_record::Unreadable) -> SegmentError {
+        match crate::rules::is_newer(error) {
+            true => SegmentError::newer(path, error),
+            false => SegmentError::rot(path, offset, error.to_string()),
+        }
     }
 
     pub(crate) fn rot(path: &Path, offset: u64, what: impl Into<String>) -> SegmentError {

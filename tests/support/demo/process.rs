@@ -77,8 +77,14 @@ pub fn release_of_rules(newest: u16) -> Settings {
     vec![format!("TANDEM_APPLY_VERSION={newest}")]
 }
 
+/// Runs another binary than the one under test.
+pub fn other_binary(program: &Path) -> Settings {
+    vec![format!("TANDEM_BIN={}", program.display())]
+}
+
 pub(super) fn started(arguments: &[&str], settings: &Settings, out: Stdio, errors: Stdio) -> Guarded {
-    let program = tandem().to_string_lossy().into_owned();
+    let other = settings.iter().find_map(|setting| setting.strip_prefix("TANDEM_BIN="));
+    let program = other.map_or_else(|| tandem().to_string_lossy().into_owned(), str::to_owned);
     let settings: Vec<&str> = settings.iter().map(String::as_str).chain([&*program]).collect();
     Guarded::start(Path::new("env"), &[&settings, arguments].concat(), out, errors)
 }

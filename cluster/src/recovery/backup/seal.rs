@@ -27,6 +27,8 @@ pub(crate) enum OpenError {
     Io(#[from] io::Error),
     #[error("this is no backup of Tandem's")]
     NoBackup,
+    #[error("its encryption has a later version")]
+    Newer,
     #[error("the passphrase is wrong, or piece {0} of the backup was changed")]
     Changed(u64),
     #[error("the backup ends early, after piece {0}")]
@@ -123,6 +125,9 @@ impl<R: Read> Opener<R> {
         let (mut magic, mut salt) = ([0; 8], [0; 32]);
         read_all(&mut from, &mut magic, OpenError::NoBackup)?;
         read_all(&mut from, &mut salt, OpenError::NoBackup)?;
+        if matches!(magic.strip_prefix(b"TANDEMB"), Some([b'2'..=b'9'])) {
+            return Err(OpenError::Newer);
+        }
         if &magic != MAGIC {
             return Err(OpenError::NoBackup);
         }

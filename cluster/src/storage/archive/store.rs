@@ -15,6 +15,7 @@ use super::sled_index::SledIndex;
 use super::whole::Checked;
 use super::writer::Writer;
 use super::{Archive, ArchiveError};
+use crate::membership::names::{self, Names};
 use crate::storage::disk::Disk;
 use crate::storage::health::Health;
 use crate::storage::segment::{Cursor, Reader, SegmentError, Segments};
@@ -50,6 +51,7 @@ pub(super) struct Progress {
 /// Apply's end.
 pub(crate) struct ArchiveStore {
     heads: Each<StreamHead>,
+    fetched_names: Names,
     shared: Arc<ArchiveShared>,
 }
 
@@ -93,7 +95,7 @@ impl ArchiveStore {
         let health = Arc::clone(health);
         let writer = Writer { stores, shared: Arc::clone(&shared), health, index_at, rebuild };
         thread::start(writer).map_err(|e| ArchiveError::Storage(e.to_string()))?;
-        Ok(ArchiveStore { heads, shared })
+        Ok(ArchiveStore { heads, fetched_names: Names::new(), shared })
     }
 
     /// A handle for readers.
@@ -150,9 +152,15 @@ impl ArchiveStore {
                 return Err(ArchiveError::Storage("a fetched record is not the next of its stream".into()));
             }
             *head = next;
+            self.fetched_names.extend(names::named_in(&record));
             written.push(Written { stream, by: By::from(&record), stored });
         }
         self.hand_over(written)
+    }
+
+    /// The nodes that the fetched events name.
+    pub(crate) fn fetched_names(&self) -> Names {
+        self.fetched_names.clone()
     }
 
     fn head_mut(&mut self, stream: Stream) -> &mut StreamHead {

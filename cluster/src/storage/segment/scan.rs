@@ -1,6 +1,7 @@
 //! Opening a store: which files belong to it, what they hold, and where the last one ends.
 
 use std::collections::VecDeque;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use super::store::{Location, Visit};
@@ -42,6 +43,22 @@ pub(crate) fn list(disk: &dyn Disk, directory: &Path) -> Result<Vec<u64>, Segmen
     let mut found: Vec<u64> = names.iter().filter_map(first).collect();
     found.sort_unstable();
     Ok(found)
+}
+
+/// The oldest record of the store in `directory`, if it is intact and near the start of its file. Writes nothing.
+pub(crate) fn first_record(directory: &Path) -> Option<Vec<u8>> {
+    const READ_BYTES: u64 = 64 * 1024;
+    let first = *list(&*crate::storage::disk::system(), directory).ok()?.first()?;
+    let mut bytes = Vec::new();
+    std::fs::File::open(file_path(directory, first)).ok()?.take(READ_BYTES).read_to_end(&mut bytes).ok()?;
+    let mut rest = bytes.get(FILE_HEADER..)?;
+    loop {
+        let frame = frame::read(rest).ok()?;
+        match frame.payload {
+            Some(payload) => return Some(payload.to_vec()),
+            None => rest = rest.get(frame.size..)?,
+        }
+    }
 }
 
 /// Scans a file that another follows: its records below that one's first were acknowledged, others don't count.

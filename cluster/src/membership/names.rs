@@ -1,0 +1,101 @@
+//! The names of all nodes that the cluster ever had.
+//!
+//! Archive records refer to nodes by id, and the replicated state forgets a node when it is removed. The archive
+//! still has the node's `node.up` events, so each node derives the names for itself. They are not replicated, and do
+//! not affect the state hash. A file caches them, so that each event is scanned once.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use imbl::OrdMap;
+use serde::{Deserialize, Serialize};
+use tandem_state::archive::{ArchiveRecord, Fact, Stream};
+use tandem_state::{EventKind, NodeId};
+
+use crate::node::Node;
+use crate::storage::archive::ArchiveError;
+use crate::storage::archive::record::Stored;
+use crate::storage::segment::{Cursor, SegmentError, replace_file};
+
+pub(crate) type Names = OrdMap<NodeId, String>;
+
+const FILE: &str = "node-names.json";
+/// The interval of scans. It limits how much a start has to scan.
+const SCAN_INTERVAL: Duration = Duration::from_secs(600);
+
+/// The content of the file.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Cache {
+    /// The number of events that `names` covers.
+    events: u64,
+    /// By hexadecimal id.
+    names: BTreeMap<String, String>,
+}
+
+impl Cache {
+    pub(crate) fn new(events: u64, names: &Names) -> Cache {
+        Cache { events, names: names.iter().map(|(id, name)| (id.to_string(), name.clone())).collect() }
+    }
+
+    /// A missing or unreadable file gives an empty cache, which the next scan fills.
+    pub(crate) fn load(data: &Path) -> Cache {
+        let bytes = std::fs::read(data.join(FILE)).unwrap_or_default();
+        serde_json::from_slice(&bytes).unwrap_or_default()
+    }
+
+    pub(crate) fn store(&self, data: &Path) -> Result<(), SegmentError> {
+        let path = data.join(FILE);
+        let bytes = serde_json::to_vec_pretty(self).map_err(|error| SegmentError::io(&path, error.into()))?;
+        replace_file(&path, &bytes)
+    }
+
+    pub(crate) fn names(&self) -> Names {
+        let parsed = |(id, name): (&String, &String)| Some((id.parse::<NodeId>().ok()?, name.clone()));
+        self.names.iter().filter_map(parsed).collect()
+    }
+}
+
+/// The node that a `node.up` event names.
+pub(crate) fn named_in(record: &ArchiveRecord) -> Option<(NodeId, String)> {
+    let Fact::Event(event) = &record.fact else { return None };
+    let EventKind::NodeUp(node) = &event.kind else { return None };
+    Some((node.id, node.name.clone()))
+}
+
+/// Scans the events that the cache does not cover.
+pub(crate) async fn tend(node: Arc<Node>) {
+    let mut scanned = Cache::load(&node.data).events;
+    loop {
+        let count = node.shared.view.load().streams.get(&Stream::Events).map_or(0, |head| head.count);
+        if scanned < count {
+            let node = Arc::clone(&node);
+            match tokio::task::spawn_blocking(move || scan(&node, scanned, count)).await {
+                Ok(Ok(reached)) => scanned = reached,
+                Ok(Err(error)) => tracing::warn!(%error, "cannot update the names of former nodes"),
+                Err(error) => tracing::warn!(%error, "the scan for the names of former nodes failed"),
+            }
+        }
+        tokio::time::sleep(SCAN_INTERVAL).await;
+    }
+}
+
+/// Learns the names in the events from `seq` to at least `count`, and stores the cache. Returns the next event.
+fn scan(node: &Node, mut seq: u64, count: u64) -> Result<u64, ArchiveError> {
+    let (reader, mut cursor) = (node.archive.shared.reader(Stream::Events)?, Cursor::at(seq));
+    while seq < count && !*node.stop.borrow() {
+        let found = reader.pass(&mut cursor)?;
+        let Some(last) = found.last() else { break };
+        seq = last.number + 1;
+        let records = found.into_iter().map(|passed| Stored(passed.payload).decode());
+        let records = records.collect::<Result<Vec<_>, _>>()?;
+        node.shared.learn_names(records.iter().filter_map(named_in).collect());
+    }
+    // A stopped node has released the lock on its directory.
+    if *node.stop.borrow() {
+        return Ok(seq);
+    }
+    Cache::new(seq, &node.shared.view.load().node_names).store(&node.data)?;
+    Ok(seq)
+}
