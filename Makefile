@@ -4,11 +4,12 @@
 CARGO_TARGET_DIR ?= $(CURDIR)/target
 export CARGO_TARGET_DIR
 CARGO ?= cargo
+PREFIX ?= /usr/local
 RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 
-.PHONY: help demo demo-kill demo-build build deb test test-fast sim chaos bench fmt lint
+.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos bench fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
@@ -35,6 +36,11 @@ build: ## the release binary, with the console in it
 	@console/build.sh
 	$(CARGO) build --release --bin tandem
 	@fax/build.sh $(RELEASE)
+
+# Under sudo it installs what `make build` left, because root usually has no Rust toolchain.
+install: $(if $(SUDO_USER),,build) ## tandem and tandem-fax into PREFIX/bin (PREFIX=/usr/local, DESTDIR=)
+	@[ -x '$(RELEASE)/tandem' ] && [ -x '$(RELEASE)/tandem-fax' ] || { echo 'run `make build` first' >&2; exit 1; }
+	install -D -m 755 -t '$(DESTDIR)$(PREFIX)/bin' '$(RELEASE)/tandem' '$(RELEASE)/tandem-fax'
 
 deb: build ## the Debian package, into target/debian
 	@deploy/install/deb.sh

@@ -59,8 +59,8 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
                 progress(&format!("there is no link to the console: {error:#}"));
                 None
             });
-            if let Err(error) = print(&screen::ready(&layout, &credentials, menu.as_deref(), link.as_deref()))
-            {
+            let console = screen::console(tandem_api::has_console(), link.as_deref());
+            if let Err(error) = print(&screen::ready(&layout, &credentials, menu.as_deref(), &console)) {
                 progress(&format!("nobody sees what to do: {error:#}"));
             }
             let mut orders = stage::open(&layout).await.inspect_err(|error| {

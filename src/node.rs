@@ -6,6 +6,7 @@
 mod certificate;
 #[cfg(feature = "faults")]
 mod faults;
+mod fax_check;
 mod feed_files;
 mod feeds;
 pub(crate) mod first_token;
@@ -121,6 +122,10 @@ fn start_services(services: &Services, config: &Config, cluster: &Cluster, prome
     services.spawn("cdr-files", move || feed_files::serve(node.clone(), data.clone()));
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::hand_over(config.clone(), node.clone()));
+    if cluster.role() == Role::Full {
+        let node = cluster.clone();
+        services.spawn("fax-check", move || fax_check::serve(node.clone()));
+    }
     services.spawn("metrics", move || upkeep(prometheus.clone()));
 }
 

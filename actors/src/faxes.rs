@@ -173,6 +173,13 @@ async fn carry_out(
     if is_whole { Ok(()) } else { Err(io::Error::other(said)) }
 }
 
+/// Whether `tandem-fax` is next to this program or in `PATH`.
+pub fn has_fax_program() -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    beside_this_one().is_absolute()
+        || std::env::split_paths(&path).any(|folder| folder.join(PROGRAM).is_file())
+}
+
 fn beside_this_one() -> PathBuf {
     let own = std::env::current_exe().ok().map(|own| own.with_file_name(PROGRAM));
     own.filter(|path| path.exists()).unwrap_or_else(|| PROGRAM.into())

@@ -56,6 +56,7 @@ mod watches;
 mod wire;
 
 pub use addresses::Service;
+pub use faxes::has_fax_program;
 pub use services::Services;
 pub use switch::{Config, NotHungUp, StartError, Switch, start};
 pub use tandem_switching::explain::{Explained, Outcome};

@@ -4,23 +4,30 @@ use super::credentials::Credentials;
 use super::layout::Layout;
 use crate::output::bold;
 
-/// The screen; its first line begins with `ready`. `menu` is a number that a callflow answers, `link` logs the reader in.
-pub(super) fn ready(
-    layout: &Layout,
-    credentials: &Credentials,
-    menu: Option<&str>,
-    link: Option<&str>,
-) -> String {
+/// The screen; its first line begins with `ready`. `menu` is a number that a callflow answers.
+pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&str>, console: &str) -> String {
     let sip: Vec<String> = layout.nodes.iter().map(|node| node.sip()).collect();
     let head = format!("ready: {} nodes with a quorum, SIP on {}\n\n", layout.nodes.len(), sip.join(", "));
-    let link = link.map(|link| {
-        format!("console  {link}\n  Open it once in a browser: it rings, and a colleague talks to you.\n\n")
-    });
-    head + &link.unwrap_or_default()
+    head + console
         + &nodes(layout)
         + &phones(layout, credentials, menu)
         + &failures(layout)
         + &looking(layout)
+}
+
+/// The paragraph about the console. `link` logs the reader in.
+pub(super) fn console(is_built_in: bool, link: Option<&str>) -> String {
+    match link {
+        _ if !is_built_in => "This binary has no web console, because it was built without Node.js.\n  \
+            To get the console, install Node.js 20 or later and build again.\n\n"
+            .to_owned(),
+        Some(link) => {
+            format!(
+                "console  {link}\n  Open it once in a browser: it rings, and a colleague talks to you.\n\n"
+            )
+        }
+        None => String::new(),
+    }
 }
 
 fn nodes(layout: &Layout) -> String {
@@ -92,6 +99,15 @@ mod tests {
     use crate::testing::Scratch;
 
     #[test]
+    fn a_binary_without_a_console_says_so_and_shows_no_link() {
+        let text = console(false, Some("http://127.0.0.1:8080/#link=x"));
+        assert!(
+            text.contains("no web console") && text.contains("Node.js") && !text.contains("#link"),
+            "{text}"
+        );
+    }
+
+    #[test]
     fn the_first_line_says_ready_and_the_rest_what_a_newcomer_needs() {
         let dir = Scratch::new();
         let args = DemoArgs {
@@ -110,7 +126,8 @@ mod tests {
         };
         let credentials =
             Credentials { admin_token: "hidden".into(), extensions: vec![login("101"), login("102")] };
-        let screen = ready(&layout, &credentials, Some("600"), Some("http://127.0.0.1:8080/#link=x"));
+        let screen =
+            ready(&layout, &credentials, Some("600"), &console(true, Some("http://127.0.0.1:8080/#link=x")));
         assert!(screen.starts_with("ready: 3 nodes with a quorum, SIP on 127.0.0.1:5060, 127.0.0.2:5060"));
         let second = "sip:102@acme.example  user 102  password secret  outbound proxy 127.0.0.2:5060";
         assert!(screen.contains(second), "{screen}");

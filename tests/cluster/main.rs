@@ -6,6 +6,7 @@ mod addresses;
 mod clock;
 mod doctor;
 mod forced;
+mod install;
 mod leases;
 mod members;
 mod node_names;
