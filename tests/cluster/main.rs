@@ -15,4 +15,5 @@ mod replace;
 mod service;
 #[path = "../support/mod.rs"]
 mod support;
+mod upgrade;
 mod versions;

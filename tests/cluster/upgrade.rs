@@ -1,0 +1,63 @@
+//! A cluster of the last release is upgraded node by node while it carries calls.
+//!
+//! `TANDEM_RELEASED_BIN` names the released binary. `make chaos` builds it with `tests/build-released`.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+#![allow(clippy::print_stdout, reason = "a skipped test says so")]
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::support::demo::{Demo, other_binary, tandem};
+use crate::support::town::{CALLS, back, owned, struck_in, town, went_on};
+use crate::support::{SOON, eventually, scratch, subnet};
+
+/// The length of the calls. All three upgrades happen within it.
+const HOLD: Duration = Duration::from_secs(40);
+
+#[track_caller]
+fn succeed(demo: &Demo, node: u8, arguments: &[&str]) {
+    let (code, out, error) = demo.cli(node, arguments);
+    assert_eq!(code, 0, "{arguments:?}: {out}{error}");
+}
+
+fn binary_of(demo: &Demo, node: u8) -> PathBuf {
+    std::fs::read_link(format!("/proc/{}/exe", demo.pid(node))).expect("the node runs")
+}
+
+fn upgrade(demo: &Demo, node: u8) {
+    let (name, other) = (format!("n{node}"), node % 3 + 1);
+    succeed(demo, other, &["node", "drain", &name]);
+    assert_eq!(owned(demo, other, node), Some(0));
+    let process = demo.pid(node);
+    demo.signal(node, "-TERM");
+    demo.await_end(process);
+    back(demo, node);
+    eventually(SOON * 2, "the node is ready", || (demo.get(node, "/readyz").ok()?.0 == 200).then_some(()));
+    assert_eq!(binary_of(demo, node), tandem().canonicalize().expect("the binary"));
+    succeed(demo, other, &["node", "undrain", &name]);
+}
+
+#[test]
+fn a_rolling_upgrade_from_the_last_release_drops_no_call() {
+    let released = std::env::var_os("TANDEM_RELEASED_BIN").and_then(|path| std::fs::canonicalize(path).ok());
+    let Some(released) = released else {
+        return println!("skipped: the rolling upgrade: TANDEM_RELEASED_BIN names no binary of c9971cd");
+    };
+    let net = subnet();
+    let dir = scratch(&format!("demo-{net}"));
+    std::fs::write(dir.join("apply.yaml"), town()).expect("the apply file");
+    let demo = Demo::start_as(net, dir, &other_binary(&released));
+    let report = struck_in(&demo, (1, 2), 1, HOLD, || {
+        for node in 1..=3 {
+            assert_eq!(binary_of(&demo, node), released);
+            upgrade(&demo, node);
+            // Until the last round, n1 runs the new binary and n3 the released one.
+            for asked in [1, 3] {
+                succeed(&demo, asked, &["cluster", "hash"]);
+            }
+            assert_eq!(demo.items(node, "/v1/calls?consistent=true").len(), CALLS, "after n{node}");
+        }
+    });
+    went_on(&demo, &report, &[1, 2, 3], 1, Duration::from_millis(600));
+    succeed(&demo, 2, &["cluster", "hash"]);
+}
