@@ -17,7 +17,7 @@ use crate::support::{SOON, eventually, scratch, subnet};
 struct Fixture {
     net: u8,
     dir: PathBuf,
-    /// What the released binary answered.
+    /// The answers of the released binary.
     expected: Value,
     /// The clock continues from the time of the backup, so that nothing expires and no further invoice is due.
     settings: Settings,
