@@ -88,7 +88,7 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
 fn what_comes_before_garbage_is_answered(request: &[u8], to: SocketAddrV4) {
     let mut connection = TcpStream::connect(to).expect("the node listens");
     connection.write_all(&[request, b"\x00\x01garbage\r\n\r\n\r\n"].concat()).expect("written");
-    assert_eq!(status(&all(&mut connection)), 200);
+    assert_eq!(status(&all(&mut connection, SOON)), 200);
 }
 
 fn files(kind: &str) -> Vec<(String, Vec<u8>)> {
@@ -116,14 +116,16 @@ fn octet_by_octet(message: &[u8], to: SocketAddrV4, wait: Duration) -> u16 {
             break;
         }
     }
-    status(&all(&mut connection))
+    status(&all(&mut connection, wait))
 }
 
-fn all(connection: &mut TcpStream) -> Vec<u8> {
-    connection.set_read_timeout(Some(WAIT)).expect("a socket");
+/// Waits up to `wait` for the first octets, and then reads until no more come.
+fn all(connection: &mut TcpStream, wait: Duration) -> Vec<u8> {
+    connection.set_read_timeout(Some(wait)).expect("a socket");
     let (mut answer, mut buffer) = (Vec::new(), [0; 4_096]);
     while let Ok(len @ 1..) = connection.read(&mut buffer) {
         answer.extend_from_slice(&buffer[..len]);
+        connection.set_read_timeout(Some(WAIT)).expect("a socket");
     }
     answer
 }

@@ -92,7 +92,9 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
     let (status, body) = demo.ask(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers");
     assert!(status == 409 && body.contains("finish the upgrade"), "{status}: {body}");
     assert_eq!(demo.get(1, "/v1/tenants/early?consistent=true").expect("the API answers").0, 404);
-    let (status, body) = demo.ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme", "extension": "101", "once": true}"#).expect("the API answers");
+    let (status, body) = demo
+        .ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme", "extension": "101", "once": true}"#)
+        .expect("the API answers");
     assert_eq!(status, 409, "a one-time token must not become a lasting one: {body}");
 
     stop(&demo, 3);

@@ -1,7 +1,8 @@
 """A PJSIP phone behind a link with delay: pjsua.py HOST DELAY_MS SERVER ACCOUNT PASSWORD FOLDER [CALLEE]
 
 The phone lives in a network namespace of its own. Two TUN devices and a delay line join it to the caller's namespace,
-because netem is not in every kernel. It registers, answers or calls, plays FOLDER/tone.wav and records FOLDER/heard.wav.
+because netem is not in every kernel. It registers, answers or calls, plays FOLDER/tone.wav and records what it hears
+in FOLDER/heard.wav.
 """
 
 import collections

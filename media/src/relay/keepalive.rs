@@ -7,12 +7,17 @@ use super::end::End;
 use super::{Forward, Relay};
 use crate::codec::Coding;
 use crate::node::{Event, FRAME};
+use crate::packet::Header;
 use crate::plan::{Carries, EndId, PayloadType};
 
-/// Idle time in both directions before the first keep-alive.
+/// Idle time in both directions before a burst, and the time until the next one.
 const IDLE_US: u64 = 60_000;
-/// The same once the previous owner has stopped relaying. Longer, because the parties may be suppressing silence.
-const SETTLED_IDLE_US: u64 = 250_000;
+const REPEAT_US: u64 = 200_000;
+/// Both, once the previous owner has stopped relaying. Longer, because the parties may be suppressing silence.
+const SETTLED_IDLE_US: u64 = 500_000;
+/// Packets in a burst. PJSIP turns to a source with another SSRC after ten in a row. Only the last has a payload, so a
+/// burst does not fill a jitter buffer.
+const BURST: u16 = 12;
 /// How long after the takeover the previous owner is expected to be sending.
 const SETTLING_US: u64 = 5_000_000;
 /// A party that sends nothing for this long while the call settles is reported.
@@ -25,7 +30,8 @@ const SOURCE: EndId = EndId(u32::MAX - 2);
 pub(super) struct Keepalive {
     payload: PayloadType,
     since_us: u64,
-    sent: u32,
+    /// When the last burst began, and how many of its packets have been sent.
+    burst: Option<(u64, u16)>,
     is_reported: bool,
 }
 
@@ -35,7 +41,7 @@ impl Keepalive {
         let payload = payload?.clone();
         Some(match before {
             Some(before) => Keepalive { payload, ..before },
-            None => Keepalive { payload, since_us: now_us, sent: 0, is_reported: false },
+            None => Keepalive { payload, since_us: now_us, burst: None, is_reported: false },
         })
     }
 }
@@ -74,21 +80,35 @@ impl End {
         is_unheard
     }
 
+    fn is_burst_due(&self, now_us: u64, keepalive: &Keepalive) -> bool {
+        let (silent_us, is_settling) = self.silence(now_us, keepalive);
+        let (idle_us, repeat_us) =
+            if is_settling { (IDLE_US, REPEAT_US) } else { (SETTLED_IDLE_US, SETTLED_IDLE_US) };
+        let is_past =
+            |at_us: Option<u64>, span_us| at_us.is_none_or(|at_us| now_us.saturating_sub(at_us) >= span_us);
+        silent_us >= idle_us
+            && is_past(self.outgoing.sent_us(), idle_us)
+            && is_past(keepalive.burst.map(|(at_us, _)| at_us), repeat_us)
+    }
+
     fn keep_alive(&mut self, now_us: u64, out: &mut [u8]) -> Option<(std::net::SocketAddr, usize)> {
         let keepalive = self.keepalive.as_ref().filter(|_| self.carries == Carries::Sound)?;
-        let (silent_us, is_settling) = self.silence(now_us, keepalive);
-        let unsent_us = self.outgoing.sent_us().map_or(u64::MAX, |sent_us| now_us.saturating_sub(sent_us));
-        if silent_us.min(unsent_us) < if is_settling { IDLE_US } else { SETTLED_IDLE_US } {
-            return None;
-        }
+        let (began_us, sent) = match keepalive.burst {
+            Some((began_us, sent)) if sent < BURST => (began_us, sent),
+            _ if self.is_burst_due(now_us, keepalive) => (now_us, 0),
+            _ => return None,
+        };
         let PayloadType { number, codec } = &keepalive.payload;
         let (number, clock_rate, coding) = (*number, codec.clock_rate, Coding::of(codec));
-        let count = keepalive.sent.wrapping_add(1);
-        self.keepalive.iter_mut().for_each(|state| state.sent = count);
-        // Each is a talk spurt of its own, so its timestamp follows the clock.
-        self.outgoing.source_restarted();
-        self.put_frame(now_us, (SOURCE, count), (number, clock_rate), out, |end, payload| {
-            // For a codec that the switch cannot encode, the payload is empty.
+        self.keepalive.iter_mut().for_each(|state| state.burst = Some((began_us, sent + 1)));
+        if sent == 0 {
+            // Each burst is a talk spurt of its own, so its timestamp follows the clock.
+            self.outgoing.source_restarted();
+        }
+        let header = Header { marker: false, payload_type: number, sequence: sent, timestamp: 0, ssrc: 0 };
+        // For a codec that the switch cannot encode, the last payload is empty too.
+        let coding = coding.filter(|_| sent + 1 == BURST);
+        self.put_packet(now_us, SOURCE, (header, clock_rate), out, |end, payload| {
             Some(coding.map_or(0, |coding| end.encode((number, coding), &[0; FRAME], payload)))
         })
     }
@@ -99,7 +119,7 @@ mod tests {
     use std::net::SocketAddr;
 
     use super::*;
-    use crate::packet::{self, HEADER_LEN, Header};
+    use crate::packet::{self, HEADER_LEN};
     use crate::plan::{EndPlan, MediaPlan};
     use crate::stream::StreamSeed;
 
@@ -143,25 +163,33 @@ mod tests {
         sent
     }
 
+    /// The end of each burst.
+    fn bursts(sent: &[(EndId, Vec<u8>)]) -> Vec<EndId> {
+        assert_eq!(sent.len() % usize::from(BURST), 0);
+        sent.iter().step_by(BURST.into()).map(|(end, _)| *end).collect()
+    }
+
     #[test]
     fn both_parties_are_sent_silence_until_one_is_heard() {
         let mut relay = relay(pcma());
-        let sent = run(&mut relay, 0..200, &[]);
-        assert_eq!(sent.iter().map(|(end, _)| *end).collect::<Vec<_>>(), ENDS.repeat(3));
-        assert_eq!(sent[0].1[HEADER_LEN..], [0xd5; 160], "20 ms of A-law silence");
-        let [first, second] = [0, 2].map(|at| packet::read(&sent[at].1).unwrap());
-        assert_eq!((second.sequence - first.sequence, second.timestamp - first.timestamp), (1, 480));
-        assert_eq!(run(&mut relay, 200..1_000, &ENDS[..1]), [], "the other party gets the relayed audio");
+        let sent = run(&mut relay, 0..300, &[]);
+        assert_eq!(bursts(&sent), ENDS.repeat(2));
+        assert!(sent[..11].iter().all(|(_, packet)| packet.len() == HEADER_LEN));
+        assert_eq!(sent[11].1[HEADER_LEN..], [0xd5; 160], "20 ms of A-law silence");
+        let [first, last, next] = [0, 11, 24].map(|at| packet::read(&sent[at].1).unwrap());
+        assert_eq!((last.sequence - first.sequence, last.timestamp), (11, first.timestamp));
+        assert_eq!((next.sequence - last.sequence, next.timestamp - last.timestamp), (1, 1_600));
+        assert_eq!(run(&mut relay, 300..1_000, &ENDS[..1]), [], "the other party gets the relayed audio");
     }
 
     #[test]
     fn parties_that_go_back_to_the_previous_owner_are_sent_silence_again() {
         let mut relay = relay(pcma());
         assert_eq!(run(&mut relay, 0..2_000, &ENDS), []);
-        assert_eq!(run(&mut relay, 2_000..2_060, &[]).len(), 2);
+        assert_eq!(bursts(&run(&mut relay, 2_000..2_060, &[])), ENDS);
         assert_eq!(run(&mut relay, 2_060..60_000, &ENDS), []);
-        assert_eq!(run(&mut relay, 60_000..60_200, &[]), [], "a pause in a settled call");
-        assert_eq!(run(&mut relay, 60_200..60_300, &[]).len(), 2);
+        assert_eq!(run(&mut relay, 60_000..60_400, &[]), [], "a pause in a settled call");
+        assert_eq!(bursts(&run(&mut relay, 60_400..60_600, &[])), ENDS);
     }
 
     #[test]
@@ -176,7 +204,7 @@ mod tests {
     #[test]
     fn a_codec_that_the_switch_cannot_encode_gets_an_empty_packet() {
         let sent = run(&mut relay(Some(PayloadType::new(18, "G729", 8_000))), 0..80, &[]);
-        assert_eq!((sent[0].1.len(), packet::read(&sent[0].1).unwrap().payload_type), (HEADER_LEN, 18));
+        assert_eq!((sent[11].1.len(), packet::read(&sent[11].1).unwrap().payload_type), (HEADER_LEN, 18));
     }
 
     #[test]

@@ -16,7 +16,6 @@ use crate::stream::Source;
 const NODES: EndId = EndId(u32::MAX);
 /// Version 2, and nothing more (RFC 3550 section 5.1).
 const FIRST_OCTET: u8 = 0x80;
-const FRAMES_PER_SECOND: u32 = 50;
 
 impl Relay {
     /// Whether [`Relay::speak`] must be called every 20 ms.
@@ -164,22 +163,31 @@ impl End {
     fn put(
         &mut self,
         now_us: u64,
-        frame: (EndId, u32),
+        (source, number): (EndId, u32),
         out: &mut [u8],
         code: impl FnOnce(&mut End, (u8, Coding), &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
         let (payload_type, coding) = self.payloads.voice()?;
-        self.put_frame(now_us, frame, (payload_type, RATE * coding.ticks()), out, |end, payload| {
+        let [.., high, low] = number.to_be_bytes();
+        let ticks = u32::try_from(FRAME).unwrap_or(0) * coding.ticks();
+        let header = Header {
+            marker: false,
+            payload_type,
+            sequence: u16::from_be_bytes([high, low]),
+            timestamp: number.wrapping_mul(ticks),
+            ssrc: 0,
+        };
+        self.put_packet(now_us, source, (header, RATE * coding.ticks()), out, |end, payload| {
             code(end, (payload_type, coding), payload).filter(|length| *length > 0)
         })
     }
 
-    /// The same in a given payload type. `number` counts the frames of `source`.
-    pub(super) fn put_frame(
+    /// Writes a packet of the switch's own. `header` is in the numbering of `source`, and `code` writes the payload.
+    pub(super) fn put_packet(
         &mut self,
         now_us: u64,
-        (source, number): (EndId, u32),
-        (payload_type, clock_rate): (u8, u32),
+        source: EndId,
+        (header, clock_rate): (Header, u32),
         out: &mut [u8],
         code: impl FnOnce(&mut End, &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
@@ -187,17 +195,9 @@ impl End {
         let len = HEADER_LEN + code(self, out.get_mut(HEADER_LEN..HEADER_LEN + CODED_MAX)?)?;
         let packet = out.get_mut(..len)?;
         *packet.first_mut()? = FIRST_OCTET;
-        let [.., high, low] = number.to_be_bytes();
-        let header = Header {
-            marker: false,
-            payload_type,
-            sequence: u16::from_be_bytes([high, low]),
-            timestamp: number.wrapping_mul(clock_rate / FRAMES_PER_SECOND),
-            ssrc: 0,
-        };
         let source = Source { end: source, ssrc: 0 };
         let fan = Fan { header, source, now_us, clock_rate, restarted: false, next_sink: 0 };
-        packet::write(self.rewrite(&fan, payload_type, len), packet);
+        packet::write(self.rewrite(&fan, header.payload_type, len), packet);
         Some((to, len))
     }
 }
