@@ -126,20 +126,33 @@ fn resampled(sound: &[f32], rate: u32) -> Vec<i16> {
     // Whole steps lead back to the same place between two old samples, and to the same weights.
     let places = RATE / common_factor(rate, RATE);
     let around = index(reach) + 1;
-    let weights = |number: u32| -> Vec<f64> {
+    let weights = |number: u32| -> Vec<f32> {
         let between = f64::from(number * rate % RATE) / f64::from(RATE);
         let distances = (0..=2 * around).map(|at| at as f64 - around as f64 - between);
-        distances.map(|distance| if distance.abs() < reach { weigh(distance) } else { 0.0 }).collect()
+        distances.map(|distance| if distance.abs() < reach { weigh(distance) as f32 } else { 0.0 }).collect()
     };
-    let weights: Vec<Vec<f64>> = (0..places).map(weights).collect();
-    let new = |(number, weights): (u32, &Vec<f64>)| {
+    let weights: Vec<Vec<f32>> = (0..places).map(weights).collect();
+    let new = |(number, weights): (u32, &Vec<f32>)| {
         let centre =
             usize::try_from(u64::from(number) * u64::from(rate) / u64::from(RATE)).unwrap_or(usize::MAX);
         let old = sound.get(centre.saturating_sub(around)..).unwrap_or_default();
-        let weights = weights.iter().skip(around.saturating_sub(centre));
-        whole(old.iter().zip(weights).map(|(sample, weight)| f64::from(*sample) * weight).sum::<f64>() as f32)
+        whole(dot_product(old, weights.get(around.saturating_sub(centre)..).unwrap_or_default()))
     };
     (0..u32::try_from(index(len)).unwrap_or(0)).zip(weights.iter().cycle()).map(new).collect()
+}
+
+/// Sums in eight lanes, which the compiler vectorises. Every node resamples all its prompts when it starts.
+fn dot_product(samples: &[f32], weights: &[f32]) -> f32 {
+    let (weights, last_weights) = weights.get(..samples.len()).unwrap_or(weights).as_chunks::<8>();
+    let mut lanes = [0.0; 8];
+    for (samples, weights) in samples.as_chunks::<8>().0.iter().zip(weights) {
+        for ((lane, sample), weight) in lanes.iter_mut().zip(samples).zip(weights) {
+            *lane += sample * weight;
+        }
+    }
+    let last_samples = samples.get(8 * weights.len()..).unwrap_or_default();
+    let last = last_samples.iter().zip(last_weights).map(|(sample, weight)| sample * weight);
+    lanes.into_iter().chain(last).sum()
 }
 
 fn common_factor(one: u32, other: u32) -> u32 {

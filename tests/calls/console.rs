@@ -140,7 +140,17 @@ fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
 }
 
 #[test]
-fn every_page_is_there_for_whoever_may_see_it_and_can_be_read_by_all() {
+fn users_and_operators_get_their_pages_and_each_page_is_accessible() {
+    walk_the_pages_of(&["user", "ops"]);
+}
+
+#[test]
+fn each_role_gets_at_least_the_pages_of_the_role_below() {
+    walk_the_pages_of(&["user", "supervisor", "tenant_admin", "ops"]);
+}
+
+/// The roles come in ascending order of rights.
+fn walk_the_pages_of(roles: &[&str]) {
     let demo = Demo::start();
     let tenant = &demo.accounts()[0].tenant;
     let user = |role: &str| json!({"email": format!("{role}@{tenant}.example"), "name": role, "role": role, "extension": "101"});
@@ -149,7 +159,7 @@ fn every_page_is_there_for_whoever_may_see_it_and_can_be_read_by_all() {
     let (code, text) = demo.ask(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let mut seen = Vec::new();
-    for who in ["user", "supervisor", "tenant_admin", "ops"] {
+    for &who in roles {
         let email =
             if who == "ops" { "ops@example.net".to_owned() } else { format!("{who}@{tenant}.example") };
         let mut browser = Browser::start(&format!("roles-{who}"), BROWSERS);
