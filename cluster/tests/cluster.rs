@@ -465,10 +465,19 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
     world.until_known("it holds a lease", id, |view| stands(view, id)).await;
     let lease = world.node(leaving).lease();
     assert!(lease.holds() && lease.remaining() > Duration::from_secs(1));
+    let mut feed = world.node((leaving + 1) % 3).feed();
     world.kill(leaving).await;
     assert!(!lease.holds());
-    let view = world.node((leaving + 1) % 3).view();
-    assert_eq!((view.nodes[&id].epoch.0, stands(&view, id)), (2, false));
+    world
+        .until_known("its lease has ended", id, |view| view.nodes[&id].epoch.0 == 2 && !stands(view, id))
+        .await;
+    let mut names = Vec::new();
+    while !names.contains(&"node.down") {
+        if let FeedItem::Applied { events, .. } = feed.next().await.unwrap() {
+            names.extend(events.iter().map(|event| event.kind.name()));
+        }
+    }
+    assert!(!names.contains(&"node.fenced"), "the lease expired instead: {names:?}");
     world.restart(leaving).await;
     world.until_known("it holds one again", id, |view| stands(view, id)).await;
     assert_eq!((world.node(leaving).node_epoch().0, world.node(leaving).lease().holds()), (2, true));

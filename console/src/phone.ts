@@ -57,6 +57,7 @@ const USUAL = ["Terminated", "Canceled", "Rejected"];
 /** A call that moves at this moment can't be taken back yet. */
 const TAKE_BACK_TRIES = 40;
 const TAKE_BACK_REST_MS = 300;
+const HOLD_RETRY_MS = 100;
 /** Between two looks at what came. */
 const LOOK_MS = 100;
 /** Shorter silences are nobody's business. */
@@ -74,6 +75,7 @@ export class Phone {
   /** It is to be hung up as soon as it is taken back. */
   private isOver = false;
   private looking?: ReturnType<typeof setInterval>;
+  private pendingHold?: ReturnType<typeof setTimeout>;
 
   constructor(
     { uri, username, password }: PhoneLogin,
@@ -107,8 +109,7 @@ export class Phone {
     if (order.want === "answer") call.answer(MEDIA);
     // A call that is being taken back is not over by a CANCEL: its old leg would stay.
     if (order.want === "hang up") this.asked ? (this.isOver = true) : call.terminate();
-    if (order.want === "hold") call.hold();
-    if (order.want === "resume") call.unhold();
+    if (order.want === "hold" || order.want === "resume") this.setHold(call, order.want === "hold");
     if (order.want === "mute") call.mute({ audio: true });
     if (order.want === "unmute") call.unmute({ audio: true });
     if (order.want === "press") call.sendDTMF(order.key);
@@ -121,6 +122,13 @@ export class Phone {
   stop() {
     clearInterval(this.looking);
     this.agent.stop();
+  }
+
+  /** JsSIP ignores hold and resume while a re-INVITE is in progress, so the latest request waits for it to end. */
+  private setHold(call: RTCSession, isHeld: boolean): void {
+    clearTimeout(this.pendingHold);
+    if (call !== this.call || call.isOnHold().local === isHeld) return;
+    if (!(isHeld ? call.hold() : call.unhold())) this.pendingHold = setTimeout(() => this.setHold(call, isHeld), HOLD_RETRY_MS);
   }
 
   private is(phase: Phase, more: Partial<State> = {}) {

@@ -1,4 +1,5 @@
 //! The phone in the console: Chromium and baresip talk through the switch.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::browser::Browser;
@@ -76,10 +77,14 @@ fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
     talk.both_hear();
 
     // On hold the keys stay. baresip ends its recording when it is put on hold.
+    // baresip is frozen meanwhile, so "Resume" is clicked while the hold's re-INVITE is still unanswered.
+    talk.desk.signal("-STOP");
     talk.browser.click("Hold");
     talk.browser.sees("On hold");
     talk.browser.hears(0.0);
     talk.browser.click("Resume");
+    talk.desk.signal("-CONT");
+    talk.browser.sees("Talks");
     talk.browser.hears(DESKS);
 
     talk.hang_up();

@@ -144,6 +144,12 @@ impl Baresip {
         self.command("dial", &format!("sip:{}@{}", to.number, to.domain));
     }
 
+    /// Sends a signal, such as `-STOP`, to the process.
+    pub fn signal(&self, name: &str) {
+        let status = Command::new("kill").arg(name).arg(self.child.id().to_string()).status().expect("kill");
+        assert!(status.success(), "kill {name}");
+    }
+
     pub fn hang_up(&self) {
         self.command("hangup", "");
     }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 
 /// The third octets in use. Lower ones are left to demos and fault scripts.
 const SUBNETS: RangeInclusive<u8> = 72..=254;
-/// Whoever has bound this port at a subnet's last address has the subnet.
+/// A process claims a subnet by binding this port at its last address.
 const CLAIM: (u8, u16) = (254, 7399);
 
 /// Claims 127.0.N.0/24 until this process ends, and returns N. Subnets are given out in turn, so the nodes of an earlier
