@@ -50,7 +50,7 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     let mut processes = Processes::default();
     let started = tokio::select! {
         started = bring_up(&layout, wanted.as_ref(), &mut processes) => started,
-        () = signals.next() => Err(refused("interrupted before the nodes stood", "")),
+        () = signals.next() => Err(refused("interrupted before the nodes were ready", "")),
     };
     let done = match started {
         Ok(credentials) => {
@@ -86,7 +86,9 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     };
     progress("stopping all nodes ...");
     processes.stop_all(&layout).await;
-    progress(&format!("stopped; `tandem demo --dir {}` goes on with the same state", layout.dir.display()));
+    if done.is_ok() {
+        progress(&format!("stopped; the same command resumes with the state in {}", layout.dir.display()));
+    }
     done
 }
 
@@ -122,11 +124,12 @@ async fn bring_up(
     }
     for node in layout.others() {
         if !node.is_prepared() {
-            join(&client, node, processes, deadline).await?;
+            processes.unless_one_exits(layout, join(&client, node, deadline)).await?;
+            processes.start(node)?;
         }
     }
     progress("waiting for the quorum and for SIP on all nodes ...");
-    all_up(layout, &client, deadline).await?;
+    processes.unless_one_exits(layout, all_up(layout, &client, deadline)).await?;
     fill(&client, wanted, &mut credentials).await?;
     credentials.save(layout)?;
     everywhere(layout, &credentials, deadline).await?;
@@ -149,12 +152,7 @@ fn start_first(
     processes.start(node)
 }
 
-async fn join(
-    client: &Client,
-    node: &Node,
-    processes: &mut Processes,
-    deadline: Instant,
-) -> anyhow::Result<()> {
+async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result<()> {
     progress(&format!("{} joins ...", node.name));
     let body = json!({ "role": "full", "valid_s": 300 });
     let invited = until(deadline, "n1 can't invite", async || {
@@ -165,8 +163,7 @@ async fn join(
     let joined = until(deadline, "a node can't join", async || {
         tandem_cluster::join(&config.data, &token, &config.name).await.ok()
     });
-    joined.await?;
-    processes.start(node)
+    joined.await.map(drop)
 }
 
 /// Waits until every node is a voter that answers, and takes calls.

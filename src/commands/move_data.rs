@@ -8,7 +8,7 @@ use crate::failure::refused;
 use crate::output::{print, progress};
 
 pub(super) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
-    tandem_cluster::move_data(from, to).map_err(|error| refused(error.to_string(), advice(&error)))?;
+    tandem_cluster::move_data(from, to).map_err(|error| refused(problem(&error), advice(&error)))?;
     let (from, to) = (from.display(), to.canonicalize()?);
     print(&format!("moved {from} to {}\n", to.display()))?;
     progress(&format!(
@@ -18,9 +18,20 @@ pub(super) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn problem(error: &MoveError) -> String {
+    match error {
+        // Its own text advises preparing a new node there.
+        MoveError::Source(StartError::NotPrepared(path)) => format!("{path} is not a node's data directory"),
+        error => error.to_string(),
+    }
+}
+
 fn advice(error: &MoveError) -> &'static str {
     match error {
         MoveError::Source(StartError::InUse(_)) => "stop the node first; nothing was moved",
+        MoveError::Source(StartError::Moved { .. }) => {
+            "start the node from that directory; if the move was interrupted, repeat it with that target"
+        }
         MoveError::Source(_) => "name the node's current data directory first; nothing was moved",
         MoveError::Target(_) | MoveError::Nested(_) => {
             "name an empty or new directory outside the data directory; nothing was moved"

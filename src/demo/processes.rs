@@ -62,6 +62,33 @@ impl Processes {
         Ok(())
     }
 
+    /// Waits for a step of the start. If a node exits meanwhile, the step fails at once, with that node's error.
+    pub(super) async fn unless_one_exits(
+        &mut self,
+        layout: &Layout,
+        step: impl Future<Output = anyhow::Result<()>>,
+    ) -> anyhow::Result<()> {
+        tokio::select! {
+            done = step => done,
+            error = self.first_exit(layout) => Err(error),
+        }
+    }
+
+    async fn first_exit(&mut self, layout: &Layout) -> anyhow::Error {
+        loop {
+            for (name, child) in &mut self.children {
+                let Ok(Some(status)) = child.try_wait() else { continue };
+                let Some(node) = layout.nodes.iter().find(|node| node.name == *name) else { continue };
+                let what = last_error(node).unwrap_or_else(|| how_ended(status));
+                return refused(
+                    format!("{name} did not start: {what}"),
+                    format!("see {}", node.log().display()),
+                );
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+
     /// Tells of each node that ends, and does to them what it is told. Never returns.
     pub(super) async fn watch(&mut self, layout: &Layout, mut orders: Option<&mut Receiver<Order>>) {
         loop {
@@ -140,6 +167,13 @@ impl Processes {
 fn signal(pid: u32, signal: Signal) {
     let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
     let _is_gone = pid.map(|pid| kill_process(pid, signal));
+}
+
+/// The error with which the node's latest run ended. The log also holds earlier runs.
+fn last_error(node: &Node) -> Option<String> {
+    let log = fs::read_to_string(node.log()).ok()?;
+    let mut latest_run = log.lines().rev().take_while(|line| !line.contains("tandem::node: starting"));
+    latest_run.find_map(|line| line.strip_prefix("tandem: ")).map(str::to_owned)
 }
 
 fn how_ended(status: ExitStatus) -> String {

@@ -240,6 +240,13 @@ fn a_data_directory_of_format_0_is_refused_with_the_migration_steps_and_stays_un
     assert!(contents(&fixture.data()) == before, "the directory was changed");
 }
 
+#[test]
+fn the_demo_ends_with_the_error_of_a_node_that_does_not_start() {
+    let fixture = Fixture::unpack(0);
+    let (succeeded, error) = fixture.run(&format!("demo --dir .. --subnet 127.0.{}", fixture.net));
+    assert!(!succeeded && error.contains("n1 did not start") && error.contains("format 0"), "{error}");
+}
+
 #[cfg(feature = "faults")]
 #[test]
 fn data_of_a_newer_release_is_called_newer_and_not_damaged() {
