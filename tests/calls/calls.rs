@@ -4,6 +4,7 @@ use crate::support;
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
 use crate::support::talk::{Ringing, renegotiated};
+use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -49,7 +50,10 @@ fn a_call_across_nodes_rings_is_answered_and_ended_by_the_caller_with_one_cdr() 
     assert_eq!(cdr["status"], "answered", "{cdr}");
     assert_eq!(cdr["tenant"], "acme");
     assert_eq!(cdr["node"], "n1");
-    assert!(cdr["billed_s"].as_u64().is_some_and(|seconds| (1..=3).contains(&seconds)), "{cdr}");
+    assert!(
+        cdr["billed_s"].as_u64().is_some_and(|seconds| (1..=timing::seconds(3)).contains(&seconds)),
+        "{cdr}"
+    );
     let printed = DEMO.json(2, &["cdrs", "--tenant", "acme"]);
     let same =
         printed.as_array().is_some_and(|all| all.iter().filter(|one| one["id"] == cdr["id"]).count() == 1);

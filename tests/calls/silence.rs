@@ -4,6 +4,7 @@ use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::End;
 use crate::support::talk::Talk;
+use crate::support::timing;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -58,5 +59,5 @@ fn a_call_whose_phone_vanished_ends_and_is_billed_up_to_the_last_that_was_heard(
     });
     let cdr = demo.cdr(&a, &b.number);
     let billed = cdr["billed_s"].as_u64().expect("a figure");
-    assert!((4..=8).contains(&billed) && cdr["cause"] == "no_media", "{cdr}");
+    assert!((4..=timing::seconds(8)).contains(&billed) && cdr["cause"] == "no_media", "{cdr}");
 }

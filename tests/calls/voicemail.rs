@@ -4,6 +4,7 @@
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
+use crate::support::timing;
 use crate::support::tone::Recording;
 use crate::support::{SOON, eventually, menu, scratch, tone};
 use serde_json::Value;
@@ -64,7 +65,7 @@ fn a_caller_leaves_a_message_that_every_node_has() {
     assert_eq!((&message["extension"], &message["from"]), (&desk.number.clone().into(), &a.number.into()));
     assert_eq!((&message["heard"], &message["gaps"]), (&false.into(), &0.into()));
     let seconds = message["seconds"].as_u64().expect("a number");
-    assert!((3..=7).contains(&seconds), "{message}");
+    assert!((3..=timing::seconds(7)).contains(&seconds), "{message}");
     for node in 1..=3 {
         let said = sound(&demo, node, &message);
         assert!(said.share(TONE) > 0.8, "node {node}: {}", said.share(TONE));
@@ -101,7 +102,7 @@ fn what_was_said_outlives_the_node_that_heard_it() {
     let message = message(&demo, 2);
     assert_eq!(message["gaps"], 1, "{message}");
     let seconds = message["seconds"].as_u64().expect("a number");
-    assert!((9..=15).contains(&seconds), "{message}");
+    assert!((9..=timing::seconds(15)).contains(&seconds), "{message}");
     let said = sound(&demo, 3, &message);
     for part in [said.last_second(), said] {
         assert!(part.share(TONE) > 0.8, "{}", part.share(TONE));

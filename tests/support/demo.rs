@@ -301,12 +301,18 @@ impl Demo {
         told
     }
 
-    /// The items of a list of the API, from one node.
+    /// The items of all pages of a list of the API, from one node.
     pub fn items(&self, node: u8, path: &str) -> Vec<Value> {
-        let Ok((200, body)) = self.get(node, path) else { return Vec::new() };
-        let list: Value =
-            serde_json::from_str(&body).unwrap_or_else(|error| panic!("{path}: {error}: {body}"));
-        list["items"].as_array().cloned().unwrap_or_default()
+        let (mut items, mut page) = (Vec::new(), path.to_owned());
+        loop {
+            let Ok((200, body)) = self.get(node, &page) else { return Vec::new() };
+            let list: Value =
+                serde_json::from_str(&body).unwrap_or_else(|error| panic!("{page}: {error}: {body}"));
+            items.extend(list["items"].as_array().cloned().unwrap_or_default());
+            let Some(cursor) = list["next_cursor"].as_str() else { return items };
+            let cursor: String = cursor.bytes().map(|byte| format!("%{byte:02X}")).collect();
+            page = format!("{path}{}cursor={cursor}", if path.contains('?') { '&' } else { '?' });
+        }
     }
 
     /// Runs the command line against a node: exit code, standard output, standard error.

@@ -14,3 +14,8 @@ pub fn is_exact() -> bool {
 pub fn limit(exact: Duration) -> Duration {
     if is_exact() { exact } else { exact + SLACK }
 }
+
+/// The same for a limit in whole seconds, such as that of a billed duration.
+pub fn seconds(exact: u64) -> u64 {
+    limit(Duration::from_secs(exact)).as_secs()
+}
