@@ -234,6 +234,25 @@ async fn the_archive_is_read_in_pages_and_events_resume_on_another_node() {
     world.stop().await;
 }
 
+/// A node without a quorum refuses new calls and registrations.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_leader_keeps_its_quorum_while_it_transfers_leadership() {
+    let world = World::three().await;
+    let leader = world.leader().await;
+    let (old, next) = (world.node(leader), world.node((leader + 1) % 3).node_id());
+    world.propose(leader, tenant("acme")).await;
+    let watch = async {
+        while old.has_quorum() {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::select! {
+        transferred = old.transfer_leader(next) => transferred.unwrap(),
+        () = watch => panic!("the old leader reported no quorum"),
+    }
+    world.stop().await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn leadership_moves_when_asked_and_a_removed_node_is_gone() {
     let mut world = World::three().await;

@@ -22,7 +22,7 @@ const ELECTIONS: u32 = 3;
 /// Signs that may be missed before nobody is there for somebody who can't wait.
 const HEARTBEATS: u32 = 4;
 
-/// When this node last heard its leader.
+/// When this node last heard its leader, or its quorum before it transferred leadership.
 #[derive(Debug)]
 pub(crate) struct Heard {
     started: Instant,
@@ -38,13 +38,14 @@ impl Heard {
     /// An append was answered: one with a higher vote comes from no leader of ours.
     pub(crate) fn answered(&self, response: &AppendEntriesResponse<Types>) {
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-            self.now();
+            self.note(Duration::ZERO);
         }
     }
 
-    fn now(&self) {
-        let ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX - 1);
-        self.at_ms.store(ms + 1, Ordering::Relaxed);
+    fn note(&self, age: Duration) {
+        let ms =
+            u64::try_from(self.started.elapsed().saturating_sub(age).as_millis()).unwrap_or(u64::MAX - 1);
+        self.at_ms.fetch_max(ms + 1, Ordering::Relaxed);
     }
 
     fn age(&self) -> Option<Duration> {
@@ -62,6 +63,14 @@ impl Node {
     /// See `Cluster::hears_quorum`.
     pub(crate) fn hears_quorum(&self) -> bool {
         self.heard_within(self.timing.heartbeat * HEARTBEATS)
+    }
+
+    /// Raft forgets the quorum's last answer when a leader steps down. Without this note, the node would refuse calls
+    /// until the next leader's first append.
+    pub(crate) fn remember_quorum(&self) {
+        if let Some(age) = acknowledged(&self.metrics()) {
+            self.heard.note(age);
+        }
     }
 
     fn heard_within(&self, longest: Duration) -> bool {

@@ -151,6 +151,7 @@ impl Node {
         if disk != StorageState::Ok {
             return refused(format!("its disk is {}: it would give leadership up at once", disk.word()));
         }
+        self.remember_quorum();
         if let Err(error) = self.raft().trigger().transfer_leader(to.0).await {
             return refused(error.to_string());
         }
