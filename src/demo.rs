@@ -17,7 +17,7 @@ use rustix::fs::{FlockOperation, flock};
 use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_api::views::{InvitationView, StatusView};
-use tandem_state::config::wanted::WantedConfig;
+use tandem_state::config::apply_file::WantedConfig;
 use tandem_state::config::{Number, NumberTarget};
 
 use crate::cli::DemoArgs;

@@ -10,7 +10,7 @@ use tandem_switching::calendar::{self, Busy};
 use tandem_transport::web::WebError;
 use tokio::task::JoinSet;
 
-use crate::servers;
+use crate::calls::webhooks;
 use crate::shared::Shared;
 
 /// Between two looks for who is busy now.
@@ -139,7 +139,7 @@ async fn read(shared: Arc<Shared>, (tenant, number): Owner, of: Calendar) -> Opt
 
 /// A file says all; what speaks CalDAV and has no file is asked for what is to come.
 async fn fetch(shared: &Arc<Shared>, of: &Calendar, now: ClusterTime) -> Result<String, WebError> {
-    let web = servers::web(shared)?;
+    let web = webhooks::web(shared)?;
     let auth = of.auth.as_ref().map(|login| (login.username.as_str(), login.password.0.as_str()));
     let file = web.calendar(&of.url, auth, None, WITHIN).await;
     match file {

@@ -1,20 +1,26 @@
 //! The calls of this node: how their machines begin, and how they are let go when the log gives them away or ends them.
 
+pub(crate) mod drain;
+pub(crate) mod ports;
+pub(crate) mod scheduled;
+pub(crate) mod takeover;
+pub(crate) mod webhooks;
+
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use tandem_state::{CallId, Cause};
 use tandem_switching::endpoint::{self, Abandoned};
-use tandem_switching::errand::WriteCdr;
+use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::{Call, Machine, Now, call};
 use tandem_transport::rtp::SessionId;
 
-use crate::errands;
-use crate::machine_actor::Ports;
-use crate::ports::CallPorts;
-use crate::registry::Member;
 use crate::shared::Shared;
-use crate::slot::Slot;
+use crate::sip::tasks;
+use crate::supervision::machine_actor::Ports;
+use crate::supervision::registry::Member;
+use crate::supervision::slot::Slot;
+use ports::CallPorts;
 
 /// Calls taken over that have had legs whose phones did not know it yet.
 #[derive(Default)]
@@ -98,7 +104,7 @@ impl Shared {
     /// Writes the CDR of a call that has no machine (any more), until the log has it.
     pub(crate) fn end_in_log(self: &Arc<Self>, call: CallId) {
         let errand = self.decide(|known| WriteCdr::of_ended(known, call));
-        errands::run(self, Box::new(errand));
+        tasks::run(self, Box::new(errand));
     }
 }
 

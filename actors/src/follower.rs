@@ -1,4 +1,4 @@
-//! The cluster follower: does what [`tandem_switching::following`] makes of the log's events.
+//! The cluster follower: does what [`tandem_switching::failover::follower`] makes of the log's events.
 //!
 //! Supervised by `Node`. When it dies it is started again and reconciles everything with the state, so nothing is lost.
 
@@ -9,18 +9,14 @@ use tandem_cluster::FeedItem;
 use tandem_state::config::{Device, Message, Rows, Text};
 use tandem_state::{CallId, EventKind};
 use tandem_switching::call;
-use tandem_switching::following::{self, Order, Present};
-use tandem_switching::registration::Input;
+use tandem_switching::failover::follower::{self, Order, Present};
+use tandem_switching::registrar::registration::Input;
 
-use crate::addresses;
-use crate::appointments;
-use crate::desks;
-use crate::drain;
-use crate::lamps;
+use crate::calls::takeover::{came_back, flow_node_back, flow_node_lost, take_over};
+use crate::calls::{drain, scheduled};
+use crate::presence::{check_sync, instant_messages, mwi, subscriptions};
 use crate::shared::Shared;
-use crate::takeover::{came_back, flow_node_back, flow_node_lost, take_over};
-use crate::texts;
-use crate::watches;
+use crate::sip::service_addresses;
 
 /// Asks itself for the next item.
 pub(crate) struct Next;
@@ -47,7 +43,7 @@ impl Actor for Follower {
         shared: Arc<Shared>,
     ) -> Result<Following, ActorProcessingErr> {
         let feed = shared.cluster.feed();
-        addresses::follow(&shared).await;
+        service_addresses::follow(&shared).await;
         reconcile(&shared);
         myself.cast(Next)?;
         let view = shared.cluster.view();
@@ -68,30 +64,30 @@ impl Actor for Follower {
         match item {
             Ok(FeedItem::Applied { events, .. }) => {
                 let shared = &following.shared;
-                if events.iter().any(|event| following::is_about_addresses(&event.kind)) {
+                if events.iter().any(|event| follower::is_about_addresses(&event.kind)) {
                     // Calls that came with an address speak from there first.
-                    addresses::follow(shared).await;
+                    service_addresses::follow(shared).await;
                 }
                 events.iter().for_each(|event| tell_ban(&event.kind));
                 let view = shared.cluster.view();
-                let orders = following::follow(shared.known(&view), events.iter().map(|event| &event.kind));
+                let orders = follower::follow(shared.known(&view), events.iter().map(|event| &event.kind));
                 orders.for_each(|order| obey(shared, order));
-                watches::follow(shared, &view);
+                subscriptions::follow(shared, &view);
                 if !view.config.texts.ptr_eq(&following.texts) {
                     let before = std::mem::replace(&mut following.texts, view.config.texts.clone());
-                    texts::follow(shared, &view, &before, &following.texts);
+                    instant_messages::follow(shared, &view, &before, &following.texts);
                 }
                 if !view.config.messages.ptr_eq(&following.messages) {
                     let before = std::mem::replace(&mut following.messages, view.config.messages.clone());
-                    lamps::follow(shared, &before, &following.messages);
+                    mwi::follow(shared, &before, &following.messages);
                 }
                 if !view.config.devices.ptr_eq(&following.devices) {
                     let before = std::mem::replace(&mut following.devices, view.config.devices.clone());
-                    desks::follow(shared, &before, &following.devices);
+                    check_sync::follow(shared, &before, &following.devices);
                 }
             }
             Ok(FeedItem::Reset) => {
-                addresses::follow(&following.shared).await;
+                service_addresses::follow(&following.shared).await;
                 reconcile(&following.shared);
             }
             Err(_closed) => {
@@ -159,7 +155,7 @@ fn obey(shared: &Arc<Shared>, order: Order) {
             shared.end_in_log(call);
         }
         Order::HangUp(call) => tell(shared, call, call::Input::HangUp(tandem_state::Cause::Cancelled)),
-        Order::Call(tenant, id) => appointments::call(shared, tenant, &id),
+        Order::Call(tenant, id) => scheduled::call(shared, tenant, &id),
         Order::FlowNodeLost(node) => flow_node_lost(shared, node),
         Order::FlowNodeBack(node) => flow_node_back(shared, node),
         Order::Drain(on) => drain::follow(shared, on),
@@ -171,5 +167,5 @@ fn reconcile(shared: &Arc<Shared>) {
     // Before the view: a call that is recorded here is in it, or was ended without this node.
     let present = Present { recorded: shared.recorded_calls(), bindings: shared.registration_flows() };
     let view = shared.cluster.view();
-    following::reconcile(shared.known(&view), &present).for_each(|order| obey(shared, order));
+    follower::reconcile(shared.known(&view), &present).for_each(|order| obey(shared, order));
 }

@@ -21,8 +21,11 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
             continue;
         }
         let view = shared.cluster.view();
-        let closed =
-            view.accounts.iter().filter_map(|(tenant, account)| Some((*tenant, account.closed.first()?)));
+        let closed = view
+            .billing
+            .accounts
+            .iter()
+            .filter_map(|(tenant, account)| Some((*tenant, account.closed.first()?)));
         for (tenant, month) in closed.filter(|(tenant, month)| is_whole(&view, *tenant, month)) {
             if let Err(why) = write(&shared, &view, tenant, month).await {
                 tracing::warn!(%tenant, why, "an invoice waits");
@@ -34,8 +37,8 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
 /// A call belongs to the month in which it begins: those that go on are waited for.
 fn is_whole(view: &State, tenant: TenantId, month: &Month) -> bool {
     let all = of_books(view, tenant);
-    let uses = all.iter().any(|one| view.usage.get(one).is_some_and(|usage| usage.calls > 0));
-    !uses || !view.calls.values().any(|call| all.contains(&call.tenant) && call.start < month.until)
+    let uses = all.iter().any(|one| view.tenants.usage.get(one).is_some_and(|usage| usage.calls > 0));
+    !uses || !view.calls.active.values().any(|call| all.contains(&call.tenant) && call.start < month.until)
 }
 
 /// Whose calls a tenant pays: its own, and those of the tenants whom it resells to.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tandem_invoice::Document;
 use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, Message};
 use tandem_state::{Command, State, TenantId};
-use tandem_switching::voicemail;
+use tandem_switching::features::voicemail;
 use tandem_transport::mail::{self, Letter, MailError, Relay};
 use tokio::task::{Id, JoinSet};
 

@@ -2,6 +2,10 @@
 //!
 //! Supervised by `Node`. It holds nothing: sessions belong to the workers, their handles to the calls.
 
+pub(crate) mod fax;
+pub(crate) mod prompts;
+pub(crate) mod recordings;
+
 use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};

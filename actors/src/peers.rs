@@ -1,21 +1,23 @@
 //! What other nodes say about calls, and the pump from the sockets to the endpoint.
 
+pub(crate) mod messages;
+
 use std::sync::Arc;
 
 use bytes::Bytes;
 use tandem_cluster::{PeerFuture, PeerHandler};
 use tandem_sip::message::Message;
 use tandem_state::{CallId, Cause, Flow, NodeId};
-use tandem_switching::authority::is_stale_invite;
 use tandem_switching::call;
 use tandem_switching::endpoint::Input;
-use tandem_switching::registration::BindingId;
+use tandem_switching::failover::authority::is_stale_invite;
+use tandem_switching::registrar::registration::BindingId;
 use tandem_transport::sip::Incoming;
 use tokio::sync::{Mutex, mpsc};
 
-use crate::addresses;
 use crate::shared::Shared;
-use crate::wire::{Ask, Tell, Told, decode, encode};
+use crate::sip::service_addresses;
+use messages::{Ask, Tell, Told, decode, encode};
 
 /// Takes messages of other nodes.
 pub(crate) struct Peers(pub(crate) Arc<Shared>);
@@ -68,7 +70,7 @@ impl Peers {
         } else if !flow.is_connection() {
             // The owner may have heard sooner that this node holds the address from now on.
             tokio::spawn(async move {
-                if addresses::is_ready(&shared, address).await {
+                if service_addresses::is_ready(&shared, address).await {
                     send_for(&shared, from, flow, bytes);
                 }
             });

@@ -1,17 +1,20 @@
 //! The bindings of this node: their machines, and the connections that reach them, so that one that closes is no walk over all.
 
+pub(crate) mod options_pings;
+pub(crate) mod phone_status;
+
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tandem_state::{Binding, Flow, PhoneStatus};
 use tandem_switching::Registration;
-use tandem_switching::registration::{BindingId, Input};
+use tandem_switching::registrar::registration::{BindingId, Input};
 
-use crate::lamps;
-use crate::ports::RegistrationPorts;
-use crate::registry::Member;
+use crate::calls::ports::RegistrationPorts;
+use crate::presence::mwi;
 use crate::shared::Shared;
-use crate::slot::Slot;
+use crate::supervision::registry::Member;
+use crate::supervision::slot::Slot;
 
 /// Which bindings each connection reaches.
 #[derive(Default)]
@@ -62,7 +65,7 @@ impl Shared {
         let _ = member.slot.send(input);
         // Not what comes with a lost node's address, or when this one begins to follow.
         if granted_s.is_some() {
-            lamps::registered(self, &id, true);
+            mwi::registered(self, &id, true);
         }
         if is_new {
             self.adopt(member);
@@ -71,7 +74,7 @@ impl Shared {
 
     /// A phone registered again, and nothing changed but its time.
     pub(crate) fn refreshed(self: &Arc<Self>, id: &BindingId, expires_s: u32) {
-        lamps::registered(self, id, false);
+        mwi::registered(self, id, false);
         if let Some(slot) = self.find_registration(id) {
             let _ = slot.send(Input::Refreshed { expires_s });
         }

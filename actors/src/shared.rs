@@ -16,44 +16,44 @@ use tandem_state::config::{ConfigChange, Listed, Proxy};
 use tandem_state::{
     CallId, ClusterTime, Command, FileHash, Flow, NodeEpoch, NodeId, Outcome, Principal, State, TenantId,
 };
-use tandem_switching::authority::{is_still_its, may_be_said_without};
-use tandem_switching::dialog::DialogId;
-use tandem_switching::known::{self, Known, Surroundings};
-use tandem_switching::price::PriceList;
-use tandem_switching::reception::{self, Reception, Terms};
-use tandem_switching::registration::BindingId;
+use tandem_switching::context::{self, Known, Surroundings};
+use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::failover::authority::{is_still_its, may_be_said_without};
+use tandem_switching::registrar::registration::BindingId;
+use tandem_switching::requests::{self, Reception, Terms};
 use tandem_switching::routing::Here;
-use tandem_switching::trunks::Hop;
+use tandem_switching::routing::rating::PriceList;
+use tandem_switching::routing::trunks::Hop;
 use tandem_switching::{Now, call, proposal};
 use tandem_transport::rtp::{Engine, Session};
 use tandem_transport::sip::{Path, SendError, SipTransport, Transport};
 use tokio::sync::Semaphore;
 
-use crate::addresses::{self, Service};
 use crate::calls::Adrift;
-use crate::dialogs::Dialogs;
-use crate::endpoints::Endpoints;
-use crate::faxes::Faxes;
-use crate::flow::{flow, path};
-use crate::hops::Hops;
-use crate::hosts::Hosts;
-use crate::lamps::Lit;
-use crate::machine_actor::Ports;
-use crate::pings::Pings;
-use crate::ports::{CallPorts, RegistrationPorts};
-use crate::price_lists::PriceLists;
-use crate::questions::Questions;
-use crate::recordings::Recordings;
+use crate::calls::ports::{CallPorts, RegistrationPorts};
+use crate::calls::webhooks::Servers;
+use crate::freezes::Stalls;
+use crate::media::fax::Faxes;
+use crate::media::prompts::Sounds;
+use crate::media::recordings::Recordings;
+use crate::peers::messages::{Tell, encode};
+use crate::presence::mwi::Lit;
+use crate::presence::subscriptions::Watches;
 use crate::registrations::Connections;
-use crate::registry::{Child, Children, Member, Registry};
-use crate::servers::Servers;
-use crate::sign_ups::SignUps;
-use crate::sounds::Sounds;
-use crate::stalls::Stalls;
-use crate::tenants::Adopt;
-use crate::trace::Trace;
-use crate::watches::Watches;
-use crate::wire::{Tell, encode};
+use crate::registrations::options_pings::Questions;
+use crate::sip::authenticated_hosts::Hosts;
+use crate::sip::dialogs::Dialogs;
+use crate::sip::flow::{flow, path};
+use crate::sip::mailboxes::Endpoints;
+use crate::sip::service_addresses::{self, Service};
+use crate::sip::trace::Trace;
+use crate::supervision::machine_actor::Ports;
+use crate::supervision::registry::{Child, Children, Member, Registry};
+use crate::supervision::tenants::Adopt;
+use crate::trunks::dns::Hops;
+use crate::trunks::options_pings::Pings;
+use crate::trunks::rate_decks::PriceLists;
+use crate::trunks::registration::SignUps;
 
 /// See the module.
 pub(crate) struct Shared {
@@ -182,7 +182,8 @@ impl Shared {
     pub(crate) fn known<'a>(&'a self, view: &'a State) -> Known<'a> {
         let lease = self.lease();
         // Without a lease no other node sends for this one: an emergency call leaves from an address that is here.
-        let is_served = lease.holds || self.service.own.iter().all(|address| addresses::is_here(*address));
+        let is_served =
+            lease.holds || self.service.own.iter().all(|address| service_addresses::is_here(*address));
         let here = if is_served { &self.here } else { &self.here_unserved };
         Known { now: self.now(), view, here, lease, around: self }
     }
@@ -193,13 +194,13 @@ impl Shared {
         decide(&self.known(&view))
     }
 
-    fn lease(&self) -> known::Lease {
-        known::Lease { epoch: self.lease.epoch(), holds: self.lease.holds() }
+    fn lease(&self) -> context::Lease {
+        context::Lease { epoch: self.lease.epoch(), holds: self.lease.holds() }
     }
 
     /// Lets reception do something; what it asks for then is to be carried out. Each change of it is whole, so a poisoned lock
     /// still guards whole data.
-    pub(crate) fn receive<T>(&self, act: impl FnOnce(&mut Reception) -> T) -> (T, Vec<reception::Output>) {
+    pub(crate) fn receive<T>(&self, act: impl FnOnce(&mut Reception) -> T) -> (T, Vec<requests::Output>) {
         let mut reception = self.reception.lock().unwrap_or_else(PoisonError::into_inner);
         let done = act(&mut reception);
         (done, std::iter::from_fn(|| reception.poll_output()).collect())
@@ -296,7 +297,9 @@ impl Shared {
 
     /// Whether a flow leads through this node's sockets now.
     pub(crate) fn has(&self, flow: &Flow) -> bool {
-        match self.cluster.view().addresses.contains_key(&flow.local.ip()) && !flow.is_connection() {
+        match self.cluster.view().nodes.service_addresses.contains_key(&flow.local.ip())
+            && !flow.is_connection()
+        {
             true => self.service.ready.borrow().contains(&flow.local.ip()),
             false => flow.node == self.node,
         }
@@ -305,7 +308,8 @@ impl Shared {
     /// The flow of a path of this node. Datagrams to a service address are of the same flow whoever holds it.
     pub(crate) fn flow(&self, path: &Path) -> Flow {
         let is_own = path.transport != Transport::Udp || self.here.udp.contains(&path.local);
-        let address = || self.cluster.view().addresses.get(&path.local.ip()).map(|address| address.home);
+        let address =
+            || self.cluster.view().nodes.service_addresses.get(&path.local.ip()).map(|address| address.home);
         flow(if is_own { None } else { address() }.unwrap_or(self.node), path)
     }
 

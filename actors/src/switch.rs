@@ -12,41 +12,34 @@ use tandem_cluster::{Cluster, PeerError};
 use tandem_media::srtp::Secret;
 use tandem_sip::digest::NonceKey;
 use tandem_sip::sdp::webrtc;
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cause, Cdr, PhoneStatus, TenantId};
-use tandem_switching::explain::{self, Explained};
-use tandem_switching::known::Surroundings;
-use tandem_switching::reception::Terms;
-use tandem_switching::{call, price, registrar};
+use tandem_switching::context::Surroundings;
+use tandem_switching::requests::Terms;
+use tandem_switching::routing::explain::{self, Explained};
+use tandem_switching::routing::rating;
+use tandem_switching::{call, registrar};
 use tandem_transport::rtp::{Engine, Event, RtpConfig};
 use tandem_transport::sip::{Certificate, Gate, Limits, SipConfig, SipTransport, Stream};
 use tokio::sync::{Mutex, mpsc};
 
-use crate::addresses::{self, Service};
-use crate::calendars;
-use crate::drain;
-use crate::errands;
-use crate::gate::Authority;
-use crate::hops;
-use crate::invoices;
-use crate::mails;
-use crate::node::{FromMedia, Node};
+use crate::calls::drain;
+use crate::media::prompts;
+use crate::media::recordings::{self, Recordings};
+use crate::peers::messages::{Ask, Told, decode, encode};
 use crate::peers::{Peers, pump};
-use crate::periods;
-use crate::phone_status;
-use crate::pings;
-use crate::price_lists;
-use crate::recordings::{self, Recordings};
-use crate::registry::Children;
-use crate::services::Services;
+use crate::presence::{instant_messages, subscriptions};
+use crate::registrations::phone_status;
 use crate::shared::{Parts, Shared};
-use crate::sign_ups;
-use crate::sounds;
-use crate::stalls;
-use crate::texts;
-use crate::trace::{self, Traced, Wanted};
-use crate::watches;
-use crate::wire::{Ask, Told, decode, encode};
+use crate::sip::gate::Authority;
+use crate::sip::service_addresses::{self, Service};
+use crate::sip::tasks;
+use crate::sip::trace::{self, Traced, Wanted};
+use crate::supervision::registry::Children;
+use crate::supervision::root::{FromMedia, Node};
+use crate::supervision::services::Services;
+use crate::trunks::{dns, options_pings, rate_decks, registration};
+use crate::{calendars, freezes, invoices, mails, periods};
 
 /// What a switch is started with.
 #[derive(Debug, Clone)]
@@ -186,25 +179,25 @@ fn start_services(services: &Services, shared: &Arc<Shared>) {
         move || serve(Arc::clone(&shared))
     }
     // A pause of this one would be taken for a freeze of the node, which is not billed.
-    services.spawn_urgent("freeze-detection", with(shared, stalls::serve));
-    services.spawn("service-addresses", with(shared, addresses::serve));
-    services.spawn("trunk-dns", with(shared, hops::serve));
-    services.spawn("trunk-pings", with(shared, pings::serve));
-    services.spawn("trunk-registrations", with(shared, sign_ups::serve));
+    services.spawn_urgent("freeze-detection", with(shared, freezes::serve));
+    services.spawn("service-addresses", with(shared, service_addresses::serve));
+    services.spawn("trunk-dns", with(shared, dns::serve));
+    services.spawn("trunk-pings", with(shared, options_pings::serve));
+    services.spawn("trunk-registrations", with(shared, registration::serve));
     services.spawn("recordings", with(shared, recordings::serve));
     services.spawn("mail", with(shared, mails::serve));
     services.spawn("invoices", with(shared, invoices::serve));
     services.spawn("billing-periods", with(shared, periods::serve));
-    services.spawn("rate-decks", with(shared, price_lists::serve));
-    services.spawn("subscriptions", with(shared, watches::serve));
-    services.spawn("instant-messages", with(shared, texts::serve));
+    services.spawn("rate-decks", with(shared, rate_decks::serve));
+    services.spawn("subscriptions", with(shared, subscriptions::serve));
+    services.spawn("instant-messages", with(shared, instant_messages::serve));
     services.spawn("calendars", with(shared, calendars::serve));
-    services.spawn("prompts", with(shared, sounds::prepare));
+    services.spawn("prompts", with(shared, prompts::prepare));
 }
 
 /// Has the owner of a call, another node, end it.
 pub(crate) async fn hang_up_elsewhere(shared: &Shared, call: CallId, cause: Cause) -> Result<(), NotHungUp> {
-    let owner = shared.cluster.view().calls.get(&call).map(|call| call.owner);
+    let owner = shared.cluster.view().calls.active.get(&call).map(|call| call.owner);
     let owner = owner.filter(|owner| *owner != shared.node).ok_or(NotHungUp::NotFound)?;
     let ask = match cause {
         // What an older build understands.
@@ -259,7 +252,7 @@ impl Switch {
 
     /// What a call costs by the price lists of now, at each level.
     pub fn rate_anew(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
-        self.shared.decide(|known| price::anew(known, cdr))
+        self.shared.decide(|known| rating::anew(known, cdr))
     }
 
     /// Serves the phone at the far end of a WebSocket whose handshake is done; `read` came right behind that.
@@ -282,7 +275,7 @@ impl Switch {
     pub fn refresh_gauges(&self) {
         let rtp = self.shared.media.counters();
         let sip = self.shared.transport.counters();
-        errands::refresh_gauges(&self.shared);
+        tasks::refresh_gauges(&self.shared);
         metrics::gauge!("tandem_qualify_open").set(self.shared.questions.len() as f64);
         metrics::gauge!("tandem_calls_active").set(self.calls() as f64);
         metrics::gauge!("tandem_registrations_active").set(self.registrations() as f64);
@@ -317,7 +310,7 @@ impl Switch {
     /// the sockets.
     pub async fn shutdown(&self, wait: Duration) {
         self.refuse_new_work();
-        let any = !self.shared.cluster.view().calls.is_empty();
+        let any = !self.shared.cluster.view().calls.active.is_empty();
         let go_on_elsewhere = any && drain::leave(&self.shared).await;
         let until = Instant::now() + wait;
         for id in self.shared.calls.ids().into_iter().filter(|_| !go_on_elsewhere) {

@@ -41,9 +41,9 @@ pub(crate) async fn refresh(api: &Api) {
     let view = api.cluster.view();
     let own = api.cluster.node_id();
     // Without names of tenants: this page needs no token.
-    gauge!("tandem_state_calls").set(whole(view.calls.len()));
-    gauge!("tandem_state_registrations").set(whole(view.bindings.len()));
-    let calls = view.calls.values().filter(|call| call.owner == own).count();
+    gauge!("tandem_state_calls").set(whole(view.calls.active.len()));
+    gauge!("tandem_state_registrations").set(whole(view.registrations.bindings.len()));
+    let calls = view.calls.active.values().filter(|call| call.owner == own).count();
     gauge!("tandem_node_calls").set(whole(calls));
     gauge!("tandem_node_registrations").set(view.held_by(own));
     gauge!("tandem_state_position").set(u32::try_from(view.position).unwrap_or(u32::MAX));

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use csv::{ByteRecord, ReaderBuilder, Trim};
 use tandem_state::NumberClass;
+use tandem_state::billing::money::{Increments, Money};
 use tandem_state::bounds::cut;
 use tandem_state::config::Rate;
-use tandem_state::money::{Increments, Money};
 
 use crate::table::{BadTable, delimiter, plain};
 

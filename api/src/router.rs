@@ -60,7 +60,7 @@ pub(crate) fn router(api: Api) -> Router {
 fn among_nodes(api: &Api) -> CorsLayer {
     let cluster = api.cluster.clone();
     let is_node = move |origin: &HeaderValue, _: &Parts| {
-        cluster.view().nodes.values().any(|node| node.api_url.as_bytes() == origin.as_bytes())
+        cluster.view().nodes.records.values().any(|node| node.api_url.as_bytes() == origin.as_bytes())
     };
     CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_node))

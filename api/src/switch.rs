@@ -4,7 +4,7 @@ use std::future::Future;
 use std::net::IpAddr;
 use std::pin::Pin;
 
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cdr, ClusterTime, Flow, NodeId, Principal, TenantId};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;

@@ -416,7 +416,7 @@ fn lost_cdr(tenant: TenantId) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cdr_of_no_tenant_can_be_salvaged_once_there_is_one() {
     let node = Node::with_tenants().await;
-    let next = TenantId(node.cluster.view().last_tenant.0 + 1);
+    let next = TenantId(node.cluster.view().tenants.last_id.0 + 1);
     let body = json!({"cdrs": [lost_cdr(next)]});
     let salvage =
         async || node.ask("POST", "/v1/cluster/salvage", &node.operator, Some(&body), &[]).await.body;

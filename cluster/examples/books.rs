@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use support::Failed;
 use tandem_cluster::{Cluster, init};
+use tandem_state::billing::money::Money;
 use tandem_state::config::{ConfigChange, Limits, RateDeck, Tenant, Terms};
-use tandem_state::money::Money;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, EntryKind, NewEntry, Principal, TenantId};
 

@@ -193,12 +193,12 @@ fn snapshot(directory: &Path) -> Result<String, Failed> {
     let begun = Instant::now();
     let read = State::decode_snapshot(&std::fs::read(&path)?, Rules(NEWEST_APPLY_VERSION))?;
     let read_s = begun.elapsed().as_secs_f64();
-    if read.bindings.len() != state.bindings.len() {
+    if read.registrations.bindings.len() != state.registrations.bindings.len() {
         return Err("the snapshot reads back as another state".into());
     }
     Ok(format!(
         "{{\"measure\":\"snapshot\",\"registrations\":{},\"mb\":{:.1},\"state_mb\":{},\"write_s\":{written_s:.2},\"write_extra_kb\":{},\"read_s\":{read_s:.2}}}",
-        state.bindings.len(),
+        state.registrations.bindings.len(),
         std::fs::metadata(&path)?.len() as f64 / 1e6,
         held_kb.saturating_sub(before_kb) / 1000,
         written_kb.saturating_sub(held_kb),

@@ -115,7 +115,7 @@ pub enum StartError {
     },
     /// Its intervals don't fit each other.
     #[error("the timing of the cluster: {0}")]
-    Timing(#[from] tandem_state::lease::BadTerms),
+    Timing(#[from] tandem_state::nodes::lease::BadTerms),
     /// Raft refused to start.
     #[error("raft: {0}")]
     Raft(String),
@@ -243,7 +243,7 @@ impl Cluster {
     /// A secret that all nodes of the cluster share and nobody else, one for each purpose. It is that of the
     /// cluster key in use when it is asked for: what was made of an older one before stays as it is.
     pub fn derived_key(&self, purpose: &str) -> [u8; 32] {
-        self.node().secrets.derived_key(purpose, self.view().cluster_key)
+        self.node().secrets.derived_key(purpose, self.view().nodes.cluster_key)
     }
 
     /// This node's identity.

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tandem_state::lease::Terms;
+use tandem_state::nodes::lease::Terms;
 
 /// How a node is started. Everything else is replicated.
 #[derive(Debug, Clone)]

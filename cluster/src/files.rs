@@ -135,7 +135,7 @@ impl Node {
     /// The other nodes, those of other sites first, and witnesses last.
     fn keepers(&self) -> Vec<NodeId> {
         let (view, others) = (self.shared.view.load(), self.others());
-        let mut keepers: Vec<_> = others.iter().filter_map(|id| view.nodes.get(id)).collect();
+        let mut keepers: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
         keepers.sort_by_key(|record| (record.role == Role::Witness, record.site == self.record.site));
         keepers.into_iter().map(|record| record.id).collect()
     }

@@ -252,7 +252,10 @@ impl Node {
         let mut applied = self.shared.applied.subscribe();
         let known = || {
             let view = self.shared.view.load();
-            view.nodes.get(&self.id()).is_some_and(|record| record.incarnation == self.shared.incarnation)
+            view.nodes
+                .records
+                .get(&self.id())
+                .is_some_and(|record| record.incarnation == self.shared.incarnation)
         };
         let wait = async {
             while !known() && applied.changed().await.is_ok() {}
@@ -284,7 +287,7 @@ pub(crate) async fn follow_addresses(node: Arc<Node>) {
     let mut applied = node.shared.applied.subscribe();
     let mut seen = None;
     loop {
-        let nodes = node.shared.view.load().nodes.clone();
+        let nodes = node.shared.view.load().nodes.records.clone();
         if seen.as_ref().is_none_or(|seen: &imbl::OrdMap<NodeId, NodeRecord>| !seen.ptr_eq(&nodes)) {
             for record in nodes.values().filter(|record| record.id != node.id()) {
                 node.peers.set_address(record.id, &record.cluster_address);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
-use tandem_state::lease::Terms;
+use tandem_state::nodes::lease::Terms;
 use tandem_state::{Batch, ClusterTime, Event, Incarnation, NodeId, Outcome, State};
 use tokio::sync::{broadcast, watch};
 
@@ -100,19 +100,23 @@ impl Shared {
 
     fn store_view(&self, state: &State) {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        for node in state.nodes.values() {
+        for node in state.nodes.records.values() {
             if names.get(&node.id) != Some(&node.name) {
                 names.insert(node.id, node.name.clone());
             }
         }
-        self.view.store(Arc::new(State { node_names: names.clone(), ..state.clone() }));
+        let mut view = state.clone();
+        view.nodes.names = names.clone();
+        self.view.store(Arc::new(view));
     }
 
     /// Adds names from the archive to the view.
     pub(crate) fn learn_names(&self, found: Names) {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         names.extend(found);
-        self.view.store(Arc::new(State { node_names: names.clone(), ..State::clone(&self.view.load()) }));
+        let mut view = State::clone(&self.view.load());
+        view.nodes.names = names.clone();
+        self.view.store(Arc::new(view));
     }
 
     /// Tells this node's proposers what came of their proposals.
@@ -134,7 +138,9 @@ impl Shared {
     /// A snapshot took the place of entries: proposals of ours that were among them are answered from the window of
     /// outcomes, and subscribers start over.
     pub(crate) fn installed(&self, state: &State) {
-        if let Some(window) = state.windows.get(&self.node).filter(|w| w.incarnation == self.incarnation) {
+        if let Some(window) =
+            state.nodes.windows.get(&self.node).filter(|w| w.incarnation == self.incarnation)
+        {
             for seq in self.pending.waiting() {
                 if let Some(outcome) = window.outcomes.get(&seq) {
                     self.pending.answer(seq, state.position, outcome.clone());

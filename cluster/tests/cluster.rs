@@ -89,7 +89,7 @@ async fn leader_and_follower_may_die_and_come_back() {
     let committed = world.propose(0, tenant("after")).await;
     for at in 0..3 {
         assert!(world.node(at).wait_applied(committed.position, Duration::from_secs(10)).await);
-        assert_eq!(world.node(at).view().tenants.len(), 6);
+        assert_eq!(world.node(at).view().tenants.by_name.len(), 6);
     }
     world.assert_equal().await;
     world.stop().await;
@@ -338,7 +338,7 @@ async fn a_name_that_is_taken_is_refused_at_once_and_free_again_when_its_node_is
     while let Err(error) = world.node(leader).remove(lost).await {
         println!("not removed yet: {error}");
     }
-    world.until_known("it has the name", id, |state| state.nodes.contains_key(&id)).await;
+    world.until_known("it has the name", id, |state| state.nodes.records.contains_key(&id)).await;
     twin.shutdown().await;
     world.stop().await;
 }
@@ -436,7 +436,7 @@ async fn a_voter_stays_while_too_few_others_have_the_archive_whole() {
 }
 
 fn stands(view: &tandem_state::State, node: tandem_state::NodeId) -> bool {
-    view.leases.get(&node).is_some_and(|lease| lease.stands)
+    view.nodes.leases.get(&node).is_some_and(|lease| lease.stands)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
@@ -445,7 +445,8 @@ async fn a_node_that_falls_silent_is_called_down_and_the_election_after_it_fence
     let leader = world.leader().await;
     let (lost, survivors) = (world.node(leader).node_id(), [(leader + 1) % 3, (leader + 2) % 3]);
     let all_hold = |view: &tandem_state::State| {
-        view.leases.len() == 3 && view.leases.values().all(|lease| lease.stands && lease.attempt > 0)
+        view.nodes.leases.len() == 3
+            && view.nodes.leases.values().all(|lease| lease.stands && lease.attempt > 0)
     };
     world.until_known("every node holds a lease", lost, all_hold).await;
     world.propose(leader, tenant("acme")).await;
@@ -454,9 +455,9 @@ async fn a_node_that_falls_silent_is_called_down_and_the_election_after_it_fence
     world.settle().await;
     let mut feed = world.node(survivors[0]).feed();
     world.cut(leader);
-    world.until_known("the silent node is down", lost, |view| view.nodes[&lost].epoch.0 == 2).await;
+    world.until_known("the silent node is down", lost, |view| view.nodes.records[&lost].epoch.0 == 2).await;
     let view = world.node(survivors[0]).view();
-    assert!(!stands(&view, lost) && view.calls.is_empty());
+    assert!(!stands(&view, lost) && view.calls.active.is_empty());
     for at in survivors {
         let node = world.node(at);
         assert_eq!((node.node_epoch().0, node.lease().holds()), (1, true));
@@ -488,7 +489,9 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
     world.kill(leaving).await;
     assert!(!lease.holds());
     world
-        .until_known("its lease has ended", id, |view| view.nodes[&id].epoch.0 == 2 && !stands(view, id))
+        .until_known("its lease has ended", id, |view| {
+            view.nodes.records[&id].epoch.0 == 2 && !stands(view, id)
+        })
         .await;
     let mut names = Vec::new();
     while !names.contains(&"node.down") {

@@ -123,7 +123,7 @@ async fn a_directory_restored_from_before_is_told_to_join_as_new() {
     let committed = world.propose(0, tenant("acme")).await;
     world
         .until_known("the cluster knows how far the node's disk was", restored, |state| {
-            state.leases.get(&restored).is_some_and(|lease| lease.mark.position >= committed.position)
+            state.nodes.leases.get(&restored).is_some_and(|lease| lease.mark.position >= committed.position)
         })
         .await;
     world.kill(2).await;
@@ -353,7 +353,7 @@ async fn the_cluster_key_is_changed_once_every_member_has_the_new_one() {
     let second = keys(&world);
     assert_eq!(second, [second[0]; 3]);
     assert_ne!(second[0], first[0]);
-    assert!((0..3).all(|at| world.node(at).view().cluster_key == Some(id)));
+    assert!((0..3).all(|at| world.node(at).view().nodes.cluster_key == Some(id)));
 
     world.kill(2).await;
     let refused = world.node(1).rotate_key(me(&world)).await.unwrap_err();

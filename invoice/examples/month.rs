@@ -6,8 +6,8 @@
 use std::time::Instant;
 
 use tandem_invoice::{Calls, Document};
+use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::config::{Billing, ConfigChange, Issuer, RateDeck, Tenant, Terms};
-use tandem_state::money::{Money, Tariff};
 use tandem_state::*;
 
 const DAY_MS: u64 = 86_400_000;

@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
+use tandem_state::billing::money::Money;
 use tandem_state::config::{Billing, Issuer};
-use tandem_state::money::Money;
 use tandem_state::{Cdr, ClusterTime, EntryKind, LedgerEntry, Month, NumberClass, State, TenantId};
 
 /// What stands on an invoice, but for its number.

@@ -7,7 +7,7 @@ use krilla::surface::Surface;
 use krilla::text::{Font, GlyphId, KrillaGlyph};
 use krilla::{Document as Pdf, color::rgb};
 use rustybuzz::{Face, Feature, UnicodeBuffer};
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 
 use crate::{Document, Had, Usage};
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 
 use super::Remote;
 

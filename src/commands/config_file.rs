@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
-use tandem_state::config::wanted::WantedConfig;
+use tandem_state::config::apply_file::WantedConfig;
 
 use crate::cli::Format;
 use crate::client::Client;
@@ -96,7 +96,7 @@ fn parse(text: &str) -> Result<WantedConfig, (u64, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tandem_state::config::given::Given;
+    use tandem_state::config::submitted::Given;
     use tandem_state::config::{Digests, Extension};
 
     const FILE: &str = "tenants:\n  - name: acme\n    domain: acme.example\n    limits: {calls: 100}\n    extensions:\n      \

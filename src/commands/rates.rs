@@ -2,8 +2,8 @@
 
 use tandem_api::List;
 use tandem_api::views::{ExplainedView, RateImportView, RateVersionView};
+use tandem_state::billing::money::{Increments, Money};
 use tandem_state::config::Rate;
-use tandem_state::money::{Increments, Money};
 
 use crate::cli::{Format, ImportArgs};
 use crate::client::{Client, segment};

@@ -112,7 +112,7 @@ mod tests {
         passwords.dedup();
         assert_eq!(passwords.len(), 20);
         let file = file(&logins);
-        let wanted: tandem_state::config::wanted::WantedConfig =
+        let wanted: tandem_state::config::apply_file::WantedConfig =
             serde_json::from_value(file.clone()).unwrap();
         let tenants = wanted.tenants.unwrap();
         assert_eq!(tenants.len(), 2);

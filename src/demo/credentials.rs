@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
-use tandem_state::config::wanted::WantedConfig;
+use tandem_state::config::apply_file::WantedConfig;
 
 use super::layout::Layout;
 

@@ -12,8 +12,8 @@ use tandem_api::views::{AccountView, BlockView};
 use tandem_phones::calls::{self, Ends, Options};
 use tandem_phones::digest::Algorithm;
 use tandem_phones::register::Phones;
+use tandem_state::billing::money::Money;
 use tandem_state::config::Callflow;
-use tandem_state::money::Money;
 
 use crate::client::Client;
 

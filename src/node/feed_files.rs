@@ -44,7 +44,7 @@ pub(super) async fn serve(cluster: Cluster, data: PathBuf) {
         for feed in feeds.cloned().collect::<Vec<_>>() {
             let (archive, view, folder) =
                 (cluster.archive(), cluster.view(), data.join("cdrs").join(&feed.name));
-            let Some(first) = view.feeds.get(&feed.name).copied() else { continue };
+            let Some(first) = view.billing.feed_positions.get(&feed.name).copied() else { continue };
             let name = feed.name.clone();
             let written =
                 tokio::task::spawn_blocking(move || write_all(&archive, &view, &feed, &folder, first));

@@ -105,7 +105,7 @@ fn posted_feeds(cluster: &Cluster) -> Vec<CdrFeed> {
 async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Result<(), String> {
     loop {
         let view = cluster.view();
-        let Some(from) = view.feeds.get(&feed.name).copied() else { return Ok(()) };
+        let Some(from) = view.billing.feed_positions.get(&feed.name).copied() else { return Ok(()) };
         let archive = cluster.archive();
         let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, AT_ONCE)).await;
         let cdrs =

@@ -10,7 +10,7 @@ use tandem_api::{
     TracedMessage,
 };
 use tandem_cluster::Cluster;
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cdr, Principal, Role, TenantId};
 
 use crate::config::Config;

@@ -5,8 +5,8 @@ use std::hint::black_box;
 use std::io::Write;
 use std::time::Instant;
 
+use tandem_state::billing::rates::Rates;
 use tandem_state::config::Rate;
-use tandem_state::rates::Rates;
 
 const LOOKUPS: u64 = 1_000_000;
 

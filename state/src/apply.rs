@@ -4,48 +4,18 @@
 //! before the dispatcher below hands it to the file of its family. Families return an [`Outcome`] and leave what
 //! is to be published in [`Step`].
 
-mod account;
-mod address;
-mod appointment;
-mod audit;
-mod binding;
-mod call;
-mod carriers;
-mod cdr;
-mod channels;
-mod config;
-mod feed;
-mod guard;
-mod idempotency;
-mod key;
-mod lease;
-mod ledger;
-mod month;
-mod moving;
-mod node;
-mod observing;
-mod pin;
-mod publish;
-mod queue;
-mod refused;
-mod room;
-mod salvage;
-mod tape;
-mod time;
-mod window;
-
-pub use account::STRETCH_S;
-
 use std::borrow::Cow;
 
 use tandem_record::{Record, Rules};
 
+use crate::billing::LedgerEntry;
 use crate::bounds;
+use crate::calls::Cdr;
 use crate::command::{Batch, Command, Origin, Principal, Proposal};
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::nodes::NodeRecord;
 use crate::outcome::{Applied, Outcome, Refusal};
-use crate::records::{Cdr, LedgerEntry, NodeRecord};
 use crate::tables::{NEWEST_APPLY_VERSION, State};
 
 /// One proposal on its way through the rules.
@@ -145,7 +115,7 @@ impl State {
         Ok(Cow::Owned(known))
     }
 
-    fn dispatch(&mut self, step: &mut Step<'_>, command: &Command) -> Outcome {
+    pub(crate) fn dispatch(&mut self, step: &mut Step<'_>, command: &Command) -> Outcome {
         match self.known(command)?.as_ref() {
             Command::Tick => self.tick(step),
             Command::StepTime { to } => self.step_time(*to),
@@ -183,7 +153,7 @@ impl State {
             Command::Checkpoint { call, epoch, change } => self.checkpoint(step, *call, *epoch, change),
             Command::EndCall { call, epoch, change } => self.end_call(step, *call, *epoch, change),
             Command::RefuseCall { node_epoch, refused } => self.refuse_call(step, *node_epoch, refused),
-            Command::Audit { action } => audit::audit(step, action),
+            Command::Audit { action } => crate::archive::audit::audit(step, action),
             Command::Salvage { cdr } => self.salvage(step, cdr),
             Command::Renew { node_epoch, attempt, lease_ms, mark } => {
                 self.renew(step, *node_epoch, *attempt, *lease_ms, *mark)
@@ -202,7 +172,7 @@ impl State {
     /// current one, and its lease has not ended.
     pub(crate) fn acting_node(&self, step: &Step<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
         let node = self.announced_node(step, epoch)?;
-        if !self.leases.get(&node.id).is_some_and(|lease| lease.stands) {
+        if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.stands) {
             return Err(Refusal::NoLease { epoch });
         }
         Ok(node)
@@ -220,7 +190,7 @@ impl State {
     /// The proposing node, if it has announced this incarnation.
     pub(crate) fn proposing_node(&self, step: &Step<'_>) -> Result<&NodeRecord, Refusal> {
         let none = Refusal::StaleNodeEpoch { current: NodeEpoch(0) };
-        let node = self.nodes.get(&step.origin.node).ok_or(none)?;
+        let node = self.nodes.records.get(&step.origin.node).ok_or(none)?;
         if node.incarnation != step.origin.incarnation {
             return Err(bounds::invalid("origin.incarnation", "has not been announced by NodeStarted"));
         }

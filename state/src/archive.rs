@@ -1,5 +1,8 @@
 //! Facts that only grow leave the hot state for append-only streams; the state keeps each stream's count and hash chain.
 
+pub(crate) mod audit;
+pub(crate) mod publish;
+
 use sha2::{Digest, Sha256};
 use tandem_record::{Record, encode};
 

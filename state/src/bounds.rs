@@ -1,8 +1,8 @@
 //! How large anything in the state may be, and the checks against it. `apply` refuses what is larger, so that no
 //! client, phone or faulty node can make a replica grow without end.
 
+use crate::calls::Party;
 use crate::outcome::Refusal;
-use crate::records::Party;
 
 /// Outcomes kept for one node; the oldest are forgotten first.
 pub const OUTCOMES_MAX: usize = 4096;

@@ -4,10 +4,15 @@ use std::net::IpAddr;
 
 use tandem_record::Record;
 
+use crate::billing::money::Money;
+use crate::billing::{Correction, NewEntry, Periods};
+use crate::calls::{CallChange, CallNote, Cdr, Invite, NewCall, RefusedCall};
+use crate::conferences::RoomChange;
 use crate::config::ConfigChange;
 use crate::ids::*;
-use crate::money::Money;
-use crate::records::*;
+use crate::nodes::{Mark, NodeRecord};
+use crate::queues::Absence;
+use crate::registrations::{BindingKey, NewBinding, RefusedPhone, UnbindReason};
 
 /// One Raft log entry: proposals gathered by the leader, stamped once with cluster time.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

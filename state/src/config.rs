@@ -1,12 +1,17 @@
 //! The provider's configuration: tenants and what belongs to them. What the apply file says ends here.
 
+pub mod apply_file;
+mod changes;
+pub(crate) mod credentials;
 pub mod diff;
-pub mod given;
-pub mod wanted;
+mod index;
+mod resource;
+pub mod submitted;
 
 use tandem_record::Record;
 
-pub use crate::resource::*;
+pub use index::ConfigIndex;
+pub use resource::*;
 
 /// One change of configuration.
 #[expect(clippy::large_enum_variant, reason = "what is put is seldom removed again")]

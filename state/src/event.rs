@@ -7,9 +7,14 @@ use std::str::FromStr;
 use tandem_callflow::Joins;
 use tandem_record::Record;
 
+use crate::billing::Suspicion;
+use crate::billing::money::Money;
+use crate::calls::{Cause, Party};
 use crate::ids::*;
-use crate::money::Money;
-use crate::records::*;
+use crate::nodes::{LeaseEnd, NodeRecord};
+use crate::queues::Absence;
+use crate::registrations::{Binding, RefusedPhone, UnbindReason};
+use crate::trunks::Shortcoming;
 
 /// Where an event stands: log position, then its count within that entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record)]

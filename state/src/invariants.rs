@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use crate::bounds::*;
 use crate::config::*;
 use crate::ids::*;
-use crate::records::{QueueStage, ServiceAddress};
+use crate::nodes::ServiceAddress;
+use crate::queues::QueueStage;
 use crate::tables::State;
 
 /// An invariant that does not hold.
@@ -64,24 +65,44 @@ impl State {
     fn derived_tables_are_as_rebuilt(&self) -> Checked {
         let mut rebuilt = self.clone();
         rebuilt.rebuild_derived();
-        holds(1, rebuilt.tenants == self.tenants, || "tenants by name".to_owned())?;
-        holds(1, rebuilt.claims == self.claims, || "claims".to_owned())?;
-        holds(1, rebuilt.secrets == self.secrets, || "tokens by hash".to_owned())?;
-        holds(1, rebuilt.references == self.references, || "references".to_owned())?;
-        holds(1, rebuilt.held == self.held, || format!("{:?} for {:?}", self.held, rebuilt.held))?;
-        holds(1, rebuilt.made == self.made, || "calls by extension".to_owned())?;
-        holds(1, rebuilt.carried == self.carried, || "calls by trunk".to_owned())?;
-        holds(1, rebuilt.waiting == self.waiting, || "callers in queues".to_owned())?;
-        holds(1, rebuilt.offers == self.offers, || "whom queues ring".to_owned())?;
-        holds(1, rebuilt.observing == self.observing, || "who hears calls".to_owned())?;
-        holds(1, rebuilt.taping == self.taping, || "calls that are recorded".to_owned())?;
-        holds(1, rebuilt.seats == self.seats, || "who is in rooms".to_owned())?;
-        holds(1, rebuilt.set_aside == self.set_aside, || "money by extension".to_owned())?;
-        holds(1, rebuilt.usage == self.usage, || format!("{:?} for {:?}", self.usage, rebuilt.usage))?;
-        holds(1, rebuilt.expiries == self.expiries, || "bindings by expiry".to_owned())?;
-        holds(1, rebuilt.callers == self.callers, || "callers by Call-ID".to_owned())?;
-        holds(1, rebuilt.key_expiries == self.key_expiries, || "keys by expiry".to_owned())?;
-        holds(1, rebuilt.node_keys == self.node_keys, || format!("{} keys of nodes", self.node_keys))
+        holds(1, rebuilt.tenants.by_name == self.tenants.by_name, || "tenants by name".to_owned())?;
+        holds(1, rebuilt.index.claims == self.index.claims, || "claims".to_owned())?;
+        holds(1, rebuilt.tenants.tokens == self.tenants.tokens, || "tokens by hash".to_owned())?;
+        holds(1, rebuilt.index.references == self.index.references, || "references".to_owned())?;
+        holds(1, rebuilt.registrations.per_node == self.registrations.per_node, || {
+            format!("{:?} for {:?}", self.registrations.per_node, rebuilt.registrations.per_node)
+        })?;
+        holds(1, rebuilt.calls.per_extension == self.calls.per_extension, || {
+            "calls by extension".to_owned()
+        })?;
+        holds(1, rebuilt.trunks.channels_in_use == self.trunks.channels_in_use, || {
+            "calls by trunk".to_owned()
+        })?;
+        holds(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
+        holds(1, rebuilt.queues.offers == self.queues.offers, || "whom queues ring".to_owned())?;
+        holds(1, rebuilt.calls.monitors == self.calls.monitors, || "who hears calls".to_owned())?;
+        holds(1, rebuilt.recordings.active == self.recordings.active, || {
+            "calls that are recorded".to_owned()
+        })?;
+        holds(1, rebuilt.conferences.participants == self.conferences.participants, || {
+            "who is in rooms".to_owned()
+        })?;
+        holds(1, rebuilt.billing.reservations == self.billing.reservations, || {
+            "money by extension".to_owned()
+        })?;
+        holds(1, rebuilt.tenants.usage == self.tenants.usage, || {
+            format!("{:?} for {:?}", self.tenants.usage, rebuilt.tenants.usage)
+        })?;
+        holds(1, rebuilt.registrations.expiries == self.registrations.expiries, || {
+            "bindings by expiry".to_owned()
+        })?;
+        holds(1, rebuilt.calls.by_sip_call_id == self.calls.by_sip_call_id, || {
+            "callers by Call-ID".to_owned()
+        })?;
+        holds(1, rebuilt.nodes.key_expiries == self.nodes.key_expiries, || "keys by expiry".to_owned())?;
+        holds(1, rebuilt.nodes.node_keys == self.nodes.node_keys, || {
+            format!("{} keys of nodes", self.nodes.node_keys)
+        })
     }
 
     /// 2: no two tenants share a name, a domain or an id, no two nodes a name; tenant ids are not ahead of their count.
@@ -89,20 +110,21 @@ impl State {
         let rows = &self.config.tenants;
         let ids: BTreeSet<TenantId> = rows.keys().map(|(id, _)| *id).collect();
         let domains: BTreeSet<&str> = rows.values().map(|tenant| tenant.domain.as_str()).collect();
-        let unique = [ids.len(), domains.len(), self.tenants.len()] == [rows.len(); 3];
+        let unique = [ids.len(), domains.len(), self.tenants.by_name.len()] == [rows.len(); 3];
         holds(2, unique, || "two tenants".to_owned())?;
-        let names: BTreeSet<&str> = self.nodes.values().map(|node| node.name.as_str()).collect();
-        holds(2, names.len() == self.nodes.len(), || "two nodes".to_owned())?;
+        let names: BTreeSet<&str> = self.nodes.records.values().map(|node| node.name.as_str()).collect();
+        holds(2, names.len() == self.nodes.records.len(), || "two nodes".to_owned())?;
         let last = ids.last().copied().unwrap_or_default();
-        holds(2, last <= self.last_tenant, || format!("tenant {last}"))
+        holds(2, last <= self.tenants.last_id, || format!("tenant {last}"))
     }
 
     /// 4: a binding stands under its own key, for an extension that exists, at a node that exists.
     fn bindings_have_an_extension_and_are_not_from_the_future(&self) -> Checked {
-        for (row, binding) in &self.bindings {
+        for (row, binding) in &self.registrations.bindings {
             let spec = &binding.spec;
             let own = (spec.tenant, &spec.number, &spec.key) == (row.0, &row.1, &row.2);
-            let known = self.extension(row.0, &row.1).is_some() && self.nodes.contains_key(&spec.flow.node);
+            let known =
+                self.extension(row.0, &row.1).is_some() && self.nodes.records.contains_key(&spec.flow.node);
             let past = binding.revision.0 <= self.position && binding.since <= self.time;
             holds(4, own && known && past, || format!("binding {row:?}"))?;
         }
@@ -112,25 +134,29 @@ impl State {
     /// 5: a call's legs are in the leg table and name that call; no leg is without its call.
     fn calls_and_legs_know_each_other(&self) -> Checked {
         let mut legs = 0;
-        for (id, call) in &self.calls {
+        for (id, call) in &self.calls.active {
             let mine = |leg: &LegId| {
-                self.legs.get(leg).is_some_and(|record| record.call == *id && record.id == *leg)
+                self.calls.legs.get(leg).is_some_and(|record| record.call == *id && record.id == *leg)
             };
             let bridged = call.bridge.keys().all(|leg| call.legs.contains(leg));
             holds(5, call.id == *id && bridged && call.legs.iter().all(mine), || format!("call {id}"))?;
             legs += call.legs.len();
         }
-        let inside = self.legs.values().filter(|leg| leg.trunk.is_empty()).count();
-        let engaged: usize =
-            self.engaged.values().map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX)).sum();
+        let inside = self.calls.legs.values().filter(|leg| leg.trunk.is_empty()).count();
+        let engaged: usize = self
+            .calls
+            .legs_per_number
+            .values()
+            .map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX))
+            .sum();
         holds(5, inside == engaged, || format!("{inside} legs without a trunk, {engaged} by number"))?;
-        holds(5, legs == self.legs.len(), || format!("{} legs, of calls {legs}", self.legs.len()))
+        holds(5, legs == self.calls.legs.len(), || format!("{} legs, of calls {legs}", self.calls.legs.len()))
     }
 
     /// 6: a call's owner and tenant exist.
     fn calls_have_an_owner_and_a_tenant(&self) -> Checked {
-        for (id, call) in &self.calls {
-            let known = self.nodes.contains_key(&call.owner) && self.tenant(call.tenant).is_some();
+        for (id, call) in &self.calls.active {
+            let known = self.nodes.records.contains_key(&call.owner) && self.tenant(call.tenant).is_some();
             holds(6, known, || format!("call {id}"))?;
         }
         Ok(())
@@ -138,7 +164,7 @@ impl State {
 
     /// 7: start, answer and end follow each other and none is in the future.
     fn times_of_calls_are_in_order(&self) -> Checked {
-        for (id, call) in &self.calls {
+        for (id, call) in &self.calls.active {
             let answer = call.answer.unwrap_or(self.time);
             holds(7, call.start <= answer && answer <= self.time, || format!("call {id}"))?;
             for (number, attempt) in &call.attempts {
@@ -154,7 +180,7 @@ impl State {
 
     /// 8: a window holds nothing below its low-water mark, and not too much.
     fn windows_are_trimmed_and_bounded(&self) -> Checked {
-        for (node, window) in &self.windows {
+        for (node, window) in &self.nodes.windows {
             let lowest = window.outcomes.get_min().map_or(u64::MAX, |(seq, _)| *seq);
             let fine = lowest >= window.low_water && window.outcomes.len() <= OUTCOMES_MAX;
             holds(8, fine, || format!("window of node {node}"))?;
@@ -164,14 +190,14 @@ impl State {
 
     /// 9: tables with a bound keep it.
     fn tables_are_bounded(&self) -> Checked {
-        holds(9, self.nodes.len() <= NODES_MAX, || "nodes".to_owned())?;
-        holds(9, self.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
+        holds(9, self.nodes.records.len() <= NODES_MAX, || "nodes".to_owned())?;
+        holds(9, self.nodes.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
         holds(9, self.config.tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
-        let clients = self.idempotency.len().saturating_sub(self.node_keys);
-        holds(9, self.refused.len() <= REFUSED_MAX, || "refused phones".to_owned())?;
+        let clients = self.nodes.idempotency.len().saturating_sub(self.nodes.node_keys);
+        holds(9, self.registrations.failures.len() <= REFUSED_MAX, || "refused phones".to_owned())?;
         holds(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
-        holds(9, self.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
-        for (id, call) in &self.calls {
+        holds(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
+        for (id, call) in &self.calls.active {
             let attempts = call.attempts.keys().all(|number| (1..=ATTEMPTS_MAX).contains(number));
             holds(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
         }
@@ -180,8 +206,8 @@ impl State {
 
     /// 10: each node has a lease and nobody else; no renewal, and nothing that a node said of its disk, is from the future.
     fn leases_are_of_nodes_and_not_from_the_future(&self) -> Checked {
-        holds(10, self.leases.keys().eq(self.nodes.keys()), || "leases and nodes".to_owned())?;
-        for (node, lease) in &self.leases {
+        holds(10, self.nodes.leases.keys().eq(self.nodes.records.keys()), || "leases and nodes".to_owned())?;
+        for (node, lease) in &self.nodes.leases {
             let past =
                 lease.last_renewal.max(lease.mark.position) <= self.position && lease.renewed <= self.time;
             holds(10, past && lease.lease_ms <= LEASE_MS_MAX, || format!("lease of node {node}"))?;
@@ -191,8 +217,8 @@ impl State {
 
     /// 11: who names a service address, and who holds it, are nodes.
     fn addresses_are_of_nodes(&self) -> Checked {
-        for (address, ServiceAddress { home, holder }) in &self.addresses {
-            let known = self.nodes.contains_key(home) && self.nodes.contains_key(holder);
+        for (address, ServiceAddress { home, holder }) in &self.nodes.service_addresses {
+            let known = self.nodes.records.contains_key(home) && self.nodes.records.contains_key(holder);
             holds(11, known, || format!("address {address}"))?;
         }
         Ok(())
@@ -201,9 +227,9 @@ impl State {
     /// 12: no two callers in queues have one place, and nobody is rung by queues for two of them.
     fn nobody_is_offered_twice(&self) -> Checked {
         let (mut places, mut offers) = (BTreeSet::new(), BTreeSet::new());
-        for call in self.calls.values() {
+        for call in self.calls.active.values() {
             let Some(queued) = &call.queued else { continue };
-            let is_known = queued.place <= self.last_place && places.insert(queued.place);
+            let is_known = queued.place <= self.queues.last_position && places.insert(queued.place);
             holds(12, is_known, || format!("place {} of call {}", queued.place, call.id))?;
             let QueueStage::Offered(to) = &queued.stage else { continue };
             let fine = to.iter().all(|one| offers.insert((call.tenant, one)));
@@ -220,8 +246,9 @@ fn holds(number: u8, fine: bool, what: impl FnOnce() -> String) -> Checked {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::calls::Attempt;
     use crate::fixture::*;
-    use crate::records::*;
+    use crate::nodes::LeaseRecord;
 
     #[test]
     fn each_invariant_finds_its_break() {
@@ -231,36 +258,36 @@ mod tests {
         assert_eq!(state.check_invariants(), Ok(()));
         type Break = (u8, fn(&mut State));
         let breaks: [Break; 14] = [
-            (1, |s| s.usage.clear()),
-            (1, |s| s.held.clear()),
-            (2, |s| s.last_tenant = TenantId(0)),
+            (1, |s| s.tenants.usage.clear()),
+            (1, |s| s.registrations.per_node.clear()),
+            (2, |s| s.tenants.last_id = TenantId(0)),
             (3, |s| {
                 let to = NumberTarget::Extension("9".into());
                 s.put_resource(TenantId(1), Number { number: "+44".into(), to });
             }),
             (4, |s| drop(s.take_resource::<Extension>(TenantId(1), "101"))),
-            (1, |s| s.callers.clear()),
+            (1, |s| s.calls.by_sip_call_id.clear()),
             (5, |s| {
-                s.legs.clear();
-                s.callers.clear();
+                s.calls.legs.clear();
+                s.calls.by_sip_call_id.clear();
             }),
-            (6, |s| s.calls.get_mut(&CallId(1)).unwrap().owner = NodeId(9)),
-            (7, |s| s.calls.get_mut(&CallId(1)).unwrap().start = s.time.plus_ms(1)),
-            (8, |s| s.windows.get_mut(&NodeId(1)).unwrap().low_water = 1000),
+            (6, |s| s.calls.active.get_mut(&CallId(1)).unwrap().owner = NodeId(9)),
+            (7, |s| s.calls.active.get_mut(&CallId(1)).unwrap().start = s.time.plus_ms(1)),
+            (8, |s| s.nodes.windows.get_mut(&NodeId(1)).unwrap().low_water = 1000),
             (9, |s| {
-                let attempts = &mut s.calls.get_mut(&CallId(1)).unwrap().attempts;
+                let attempts = &mut s.calls.active.get_mut(&CallId(1)).unwrap().attempts;
                 attempts.insert(
                     ATTEMPTS_MAX + 1,
                     Attempt { start: ClusterTime(1000), ..attempt(ATTEMPTS_MAX + 1) },
                 );
             }),
             (10, |s| {
-                s.leases.insert(NodeId(9), LeaseRecord::default());
+                s.nodes.leases.insert(NodeId(9), LeaseRecord::default());
             }),
-            (10, |s| s.leases.get_mut(&NodeId(1)).unwrap().mark.position = s.position + 1),
+            (10, |s| s.nodes.leases.get_mut(&NodeId(1)).unwrap().mark.position = s.position + 1),
             (11, |s| {
                 let address = ServiceAddress { home: NodeId(1), holder: NodeId(9) };
-                s.addresses.insert("192.0.2.1".parse().unwrap(), address);
+                s.nodes.service_addresses.insert("192.0.2.1".parse().unwrap(), address);
             }),
         ];
         for (number, edit) in breaks {

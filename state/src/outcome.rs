@@ -3,9 +3,9 @@
 use tandem_record::Record;
 
 use crate::archive::Archived;
+use crate::billing::money::Money;
 use crate::event::Event;
 use crate::ids::*;
-use crate::money::Money;
 
 /// The result of one log entry.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

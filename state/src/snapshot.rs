@@ -57,15 +57,15 @@ struct Head {
 
 /// The tables that are not derived, each with its number.
 macro_rules! tables {
-    ($($number:literal $table:ident,)*) => {
+    ($($number:literal $($table:ident).+,)*) => {
         fn write_tables(state: &State, to: &mut Rows<impl Write>) -> std::io::Result<()> {
-            $(state.$table.iter().try_for_each(|(key, value)| to.row($number, key, value))?;)*
+            $(state.$($table).+.iter().try_for_each(|(key, value)| to.row($number, key, value))?;)*
             Ok(())
         }
 
         fn read_row(state: &mut State, table: u64, from: &mut Reader<'_>) -> Result<(), SnapshotError> {
             match table {
-                $($number => Ok(read_into(&mut state.$table, from)?),)*
+                $($number => Ok(read_into(&mut state.$($table).+, from)?),)*
                 other => read_resource(&mut state.config, other, from),
             }
         }
@@ -73,24 +73,24 @@ macro_rules! tables {
 }
 
 tables! {
-    1 nodes,
-    2 leases,
-    3 bindings,
-    4 calls,
-    5 legs,
-    6 windows,
-    7 idempotency,
+    1 nodes.records,
+    2 nodes.leases,
+    3 registrations.bindings,
+    4 calls.active,
+    5 calls.legs,
+    6 nodes.windows,
+    7 nodes.idempotency,
     8 streams,
-    9 addresses,
-    10 refused,
-    11 guessers,
-    12 accounts,
-    13 feeds,
-    14 services,
-    15 outlays,
-    16 agents,
-    17 figures,
-    18 taped,
+    9 nodes.service_addresses,
+    10 registrations.failures,
+    11 registrations.failing_hosts,
+    12 billing.accounts,
+    13 billing.feed_positions,
+    14 trunks.health,
+    15 billing.provider_spend,
+    16 queues.agents,
+    17 queues.statistics,
+    18 recordings.daily_ms,
 }
 
 /// The tables of resources have the numbers of their nouns behind this.
@@ -140,8 +140,14 @@ impl State {
 
     fn write_body(&self, to: impl Write) -> std::io::Result<()> {
         let mut rows = Rows { to, row: Vec::new() };
-        let State { apply_version, position, time, last_tenant, cluster_key, last_place, .. } = *self;
-        let head = Head { apply_version, position, time, last_tenant, cluster_key, last_place };
+        let head = Head {
+            apply_version: self.apply_version,
+            position: self.position,
+            time: self.time,
+            last_tenant: self.tenants.last_id,
+            cluster_key: self.nodes.cluster_key,
+            last_place: self.queues.last_position,
+        };
         rows.write(|row| head.put(row))?;
         write_tables(self, &mut rows)?;
         write_resources(&self.config, &mut rows)
@@ -201,8 +207,10 @@ fn decode_body(body: &[u8], newest: Rules) -> Result<State, SnapshotError> {
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownRules(apply_version));
     }
-    let mut state =
-        State { apply_version, position, time, last_tenant, cluster_key, last_place, ..State::default() };
+    let mut state = State { apply_version, position, time, ..State::default() };
+    state.tenants.last_id = last_tenant;
+    state.nodes.cluster_key = cluster_key;
+    state.queues.last_position = last_place;
     while !from.is_at_end() {
         let table = from.number()?;
         read_row(&mut state, table, &mut from)?;
@@ -287,12 +295,12 @@ mod tests {
     fn the_hash_covers_rows_time_and_position_but_no_derived_table() {
         let state = filled();
         let mut other = state.clone();
-        other.usage.clear();
+        other.tenants.usage.clear();
         assert_eq!(other.hash(), state.hash());
         let edits: [fn(&mut State); 4] = [
             |s| s.position += 1,
             |s| s.time = s.time.plus_ms(1),
-            |s| drop(s.calls.remove(&CallId(1))),
+            |s| drop(s.calls.active.remove(&CallId(1))),
             |s| s.streams.clear(),
         ];
         for edit in edits {

@@ -5,47 +5,17 @@
 //!
 //! It must never know: sockets, actors, Raft, which transport carries a message.
 
-mod answer;
-mod asked;
 mod attempts;
-mod browser;
-mod challenge;
-mod credit;
-mod dial;
+mod charging;
 mod end;
-mod endpoint;
-mod exchange;
-mod fax;
-mod fork;
-mod given_up;
-mod heard;
-mod help;
-mod info;
+mod failover;
+mod features;
+mod flow;
 mod interface;
-mod join;
 mod leg;
-mod lines;
-mod link;
 mod media;
-mod moving;
-mod place;
-mod program;
-mod provisional;
-mod question;
-mod queued;
-mod record;
-mod redirect;
-mod refresh;
-mod seek;
-mod session;
 mod setup;
-mod summons;
-mod takeover;
-mod taped;
-mod transfer;
-mod vanished;
-mod verdict;
-mod wire;
+mod signalling;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -56,26 +26,26 @@ use tandem_state::{
     Party, TenantId,
 };
 
-use self::record::Telling;
+use self::failover::checkpoint::Telling;
 use crate::machine::{Machine, Now};
-pub use asked::{NAME, name_of};
-pub use browser::Handshake;
-pub use heard::Heard;
+pub use failover::retarget::Way;
+pub use failover::takeover::{TakenLeg, Takeover, begun_by, invite_of, legs_of};
+pub use features::confirmation::{NAME, name_of};
+pub use features::monitoring::Heard;
+pub use features::pickup::Joiner;
+pub use flow::MESSAGE;
+pub use flow::position::Place;
+pub use flow::targets::{Sought, Wanted};
 pub use interface::{Chore, Input, Output, Proposal};
-pub use join::Joiner;
 pub use leg::Leg;
-pub use lines::{beside, lines_beside};
+pub use media::extra_streams::{beside, lines_beside};
 pub use media::is_relayable;
-pub use place::Place;
-pub use program::MESSAGE;
-pub use refresh::Way;
-pub use seek::{Sought, Wanted};
-pub(crate) use session::{SESSION_MIN, is_too_short};
+pub use media::webrtc::Handshake;
 pub use setup::{Interrupted, Setup, SetupTarget};
-pub use takeover::{TakenLeg, Takeover, begun_by, invite_of, legs_of};
+pub use signalling::messages::epoch_of_cseq;
+pub(crate) use signalling::messages::{ALLOW, last_cseq, unknown_to_calls};
+pub(crate) use signalling::session_timer::{SESSION_MIN, is_too_short};
 pub use tandem_media::plan::EndId;
-pub use wire::epoch_of_cseq;
-pub(crate) use wire::{ALLOW, last_cseq, unknown_to_calls};
 
 /// Numbers that shape a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -177,28 +147,28 @@ pub struct Call {
     inbound: Option<Box<Attempt>>,
     /// No node had it for so long, and not all phones have said since that it is still up. If it ends so, that time is not billed.
     outage_ms: u64,
-    running: Option<Box<program::Running>>,
+    running: Option<Box<flow::Running>>,
     /// The callee whose early media the caller hears.
     early: Option<LegId>,
-    exchange: Option<exchange::Exchange>,
-    infos: Vec<info::Passed>,
+    exchange: Option<signalling::reinvite::Exchange>,
+    infos: Vec<signalling::info::Passed>,
     outputs: VecDeque<Output>,
     /// Legs of a former owner, which the log forgets with the next change.
     gone: Vec<LegId>,
     keeps_invite: bool,
     telling: Telling,
-    frozen: Option<moving::Frozen>,
+    frozen: Option<failover::handover::Frozen>,
     /// Somebody needs help: nothing waits long for the log.
     is_help: bool,
     /// Then he is connected without it, or it is told once more.
     help_ms: Option<u64>,
-    spare: lines::Spare,
+    spare: media::extra_streams::Spare,
     /// Waits for more of them.
     held_back: Option<Box<Input>>,
-    transfer: Option<transfer::Transfer>,
-    credit: credit::Credit,
-    verdict: Option<verdict::Verdict>,
-    tape: taped::Tape,
+    transfer: Option<features::transfer::Transfer>,
+    credit: charging::Credit,
+    verdict: Option<signalling::carrier_rejection::Verdict>,
+    tape: features::recording::Tape,
     heard: Option<Heard>,
     /// Nobody has called: whoever answers first is the caller then, and put through there.
     summons: Option<Place>,

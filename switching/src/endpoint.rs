@@ -6,10 +6,14 @@
 //!
 //! It must never know: what a call is, beyond what the log says of one. A call's leg is a dialog like any other.
 
+pub mod dialog;
+mod malformed;
+pub(crate) mod nat;
 mod owner;
+pub mod quirks;
 mod requests;
+pub mod transport;
 mod unclaimed;
-mod unreadable;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -21,12 +25,12 @@ use tandem_state::{Flow, NodeEpoch, NodeId};
 
 use self::owner::Taker;
 pub(crate) use self::requests::unready;
-use crate::answer::Answer;
-use crate::authority::is_still_its;
-use crate::count::{Count, name_of};
-use crate::dialog::{DialogId, Event};
-use crate::known::Known;
-use crate::sender::way_of_answers;
+use crate::context::Known;
+use crate::failover::authority::is_still_its;
+use crate::metric::{Count, name_of};
+use crate::requests::response::Answer;
+use dialog::{DialogId, Event};
+use nat::way_of_answers;
 
 /// What the endpoint is told.
 #[derive(Debug, Clone)]
@@ -193,7 +197,7 @@ struct FlowPeer(Flow);
 
 impl Peer for FlowPeer {
     fn is_reliable(&self) -> bool {
-        crate::transport::in_sip(self.0.transport).is_reliable()
+        transport::in_sip(self.0.transport).is_reliable()
     }
 }
 
@@ -203,7 +207,7 @@ pub struct Endpoint {
     table: Table<FlowPeer>,
     /// INVITEs that a CANCEL may name, with the dialogs that they ask for.
     invites: BTreeMap<ServerKey, DialogId>,
-    unreadable: unreadable::Answers,
+    unreadable: malformed::Answers,
     /// Of the lease that the transactions of dialogs belong to.
     epoch: Option<NodeEpoch>,
     /// BYEs that were answered without a lease.
@@ -230,7 +234,7 @@ impl Endpoint {
         Endpoint {
             table: Table::new(limits, Timers::default(), seed),
             invites: BTreeMap::new(),
-            unreadable: unreadable::Answers::default(),
+            unreadable: malformed::Answers::default(),
             epoch: None,
             byes: Vec::new(),
             unsent: Vec::new(),

@@ -8,13 +8,13 @@ use tandem_sip::message::Message;
 use tandem_state::config::*;
 use tandem_state::*;
 
-use crate::dialog::DialogId;
-use crate::known::{Known, Lease, Surroundings};
+use crate::context::{Known, Lease, Surroundings};
+use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
-use crate::price::PriceList;
-use crate::registration::BindingId;
+use crate::registrar::registration::BindingId;
 use crate::routing::Here;
-use crate::trunks::Hop;
+use crate::routing::rating::PriceList;
+use crate::routing::trunks::Hop;
 
 /// A node that nobody has registered at.
 pub(crate) fn here() -> Here {
@@ -181,7 +181,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         attempts: Default::default(),
         invite: None,
     };
-    view.calls.insert(id, call);
+    view.calls.active.insert(id, call);
     let record = LegRecord {
         id: leg,
         call: id,
@@ -194,7 +194,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         media: Default::default(),
         trunk: String::new(),
     };
-    view.legs.insert(leg, record);
+    view.calls.legs.insert(leg, record);
 }
 
 /// A call of tenant 1 that reached a limit.

@@ -7,55 +7,24 @@
 //!
 //! It must never know: sockets, actors, Raft, disks, clocks.
 
-pub mod admission;
-pub mod answer;
-pub mod appointment;
-pub mod authority;
 pub mod calendar;
 pub mod call;
-mod challenged;
-mod codes;
-pub mod count;
-pub mod desk;
-pub mod dialog;
+pub mod context;
 pub mod endpoint;
-pub mod errand;
-pub mod explain;
+pub mod failover;
+pub mod features;
 #[cfg(test)]
 mod fixture;
-pub mod following;
-mod guesses;
-mod identity;
-pub mod intake;
-mod joined;
-pub mod known;
-pub mod lamp;
 pub mod machine;
-mod neighbours;
-pub mod observing;
-mod pbx;
+pub mod metric;
 pub mod periods;
-pub mod price;
+pub mod presence;
 pub mod proposal;
-pub mod qualify;
-pub mod queue;
-pub mod quirks;
-pub mod reception;
-pub mod recording;
 pub mod refusal;
 pub mod registrar;
-pub mod registration;
-pub mod room;
+pub mod requests;
 pub mod routing;
-mod sender;
-pub mod settings;
-pub mod succession;
-pub mod text;
-pub mod transport;
-pub mod trunks;
-pub mod voicemail;
-pub mod watch;
 
 pub use call::Call;
 pub use machine::{Machine, Now};
-pub use registration::Registration;
+pub use registrar::registration::Registration;

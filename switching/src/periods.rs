@@ -10,7 +10,7 @@ const AT_ONCE: usize = 500;
 /// The periods that are to be opened now.
 pub fn due(view: &State, now: ClusterTime) -> Vec<Periods> {
     let is_over = |account: &Account| account.day.ends.min(account.month.ends) <= now;
-    let over = view.accounts.iter().filter(|(_, account)| is_over(account));
+    let over = view.billing.accounts.iter().filter(|(_, account)| is_over(account));
     over.filter_map(|(tenant, _)| next(view, *tenant, now)).take(AT_ONCE).collect()
 }
 
@@ -53,7 +53,7 @@ mod tests {
         let proposals = vec![Proposal { origin, principal, idempotency: None, command }];
         let mut state = State::default();
         state.apply_unchecked(1, &Batch { stamp: ClusterTime(1), proposals });
-        state.accounts.insert(TenantId(1), Account::default());
+        state.billing.accounts.insert(TenantId(1), Account::default());
         state
     }
 
@@ -79,7 +79,7 @@ mod tests {
     fn what_is_not_over_is_left_alone() {
         let mut state = state("UTC");
         let now = at("2026-12-23T10:00:00Z");
-        let account = state.accounts.get_mut(&TenantId(1)).unwrap();
+        let account = state.billing.accounts.get_mut(&TenantId(1)).unwrap();
         (account.day.ends, account.month.ends) = (now.plus_ms(1), now.plus_ms(9));
         assert_eq!(due(&state, now), []);
         assert_eq!(due(&state, now.plus_ms(1)).len(), 1);

@@ -3,7 +3,7 @@
 use tandem_state::Command;
 use tandem_state::command::IdempotencyKey;
 
-use crate::known::Lease;
+use crate::context::Lease;
 
 /// A refused call has no row that would tell a repeat from the first: its id is the key under which it applies once. So is
 /// the epoch, for a refusal is kept with its key too, and what the end of a lease refused may be taken under the next.

@@ -1,6 +1,8 @@
 //! The registrar (RFC 3261 section 10.3): from an authenticated REGISTER to what changes, and to its answer.
 
+pub mod nat_keepalive;
 mod outbound;
+pub mod registration;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
@@ -11,11 +13,11 @@ use tandem_state::{
     State, UnbindReason,
 };
 
-use crate::admission::User;
+use crate::endpoint::nat::way_of_requests;
 use crate::machine::Now;
-use crate::registration::BindingId;
-use crate::sender::way_of_requests;
+use crate::requests::authentication::User;
 pub use outbound::accepted_with;
+use registration::BindingId;
 
 /// Bounds of what a phone may ask for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

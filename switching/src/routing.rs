@@ -1,9 +1,16 @@
 //! From what was dialled to whom it rings: one decision over the replicated state.
 
-mod number;
+pub(crate) mod caller_id;
+mod dial_plan;
+pub mod explain;
+pub(crate) mod feature_codes;
+pub(crate) mod on_net;
+pub(crate) mod pbx;
 mod phones;
+pub mod rating;
+pub mod trunks;
 
-pub(crate) use number::{e164, is_for, outside, without_hash};
+pub(crate) use dial_plan::{e164, is_for, outside, without_hash};
 pub use phones::{Phone, sent_by, ways};
 pub(crate) use phones::{instead, is_reached};
 
@@ -16,13 +23,13 @@ use tandem_state::config::{Extension, NumberTarget};
 use tandem_state::{Call, CallDirection, CallId, Cause, Flow, LegId, NodeId, Party, State, TenantId};
 
 use crate::call::{Place, SetupTarget, Sought, Wanted};
-use crate::codes::{self, Code};
-use crate::identity::Caller;
-use crate::joined;
-use crate::known::Known;
-use crate::trunks::{self, Line};
-use number::own_number;
+use crate::context::Known;
+use crate::features::linked_calls;
+use caller_id::Caller;
+use dial_plan::own_number;
+use feature_codes::Code;
 use phones::targets_of;
+use trunks::Line;
 
 /// How many phones of one extension ring at once.
 pub const TARGETS_MAX: usize = 10;
@@ -131,7 +138,7 @@ fn unwilling(state: &State, tenant: TenantId, extension: &Extension, from: &str)
     if extension.refuses(from) || extension.refuses.iter().any(is_written) {
         return Some(Cause::Declined);
     }
-    let talks = || state.engaged.contains_key(&(tenant, extension.number.clone()));
+    let talks = || state.calls.legs_per_number.contains_key(&(tenant, extension.number.clone()));
     // Whom the switch calls for himself has asked for that.
     let is_quiet = from != extension.number && extension.is_quiet(state.time, from);
     (is_quiet || (extension.one_call && talks())).then_some(Cause::Busy)
@@ -157,7 +164,7 @@ pub fn route(
         let place = place.within_plans(state, tenant).ok_or_else(|| unknown(Cause::Forbidden))?;
         Ok(Route::served(to, Some(place)))
     };
-    let own = match codes::read(dialled) {
+    let own = match feature_codes::read(dialled) {
         Some(Code::Messages) => Some(("Voicemail", Place::mailbox())),
         Some(Code::Set(setting)) => Some(("Settings", Place::set(setting))),
         Some(Code::Sit(as_whom)) => Some(("Hot desk", Place::sit(state, tenant, as_whom))),
@@ -223,7 +230,7 @@ pub fn route(
 /// The phones of an extension that answer by themselves. Whose calls go elsewhere is not to be spoken to there.
 fn intercom(state: &State, here: &Here, tenant: TenantId, from: &str, to: &str) -> Result<Route, NoRoute> {
     let mut route = route(state, here, tenant, from, to)?;
-    let talks = joined::talks(state, tenant, &route.to.number).next().is_some();
+    let talks = linked_calls::talks(state, tenant, &route.to.number).next().is_some();
     if route.place.is_some() || talks {
         return Err(NoRoute { to: route.to, cause: Cause::Busy });
     }
@@ -269,10 +276,11 @@ pub fn seek(
     let may_call = |number: &str| others < limit || known.view.is_emergency(tenant, number);
     // These codes act for the caller, so nobody else may send him there.
     let is_own_wish = first.as_ref().is_some_and(|caller| caller.number == from.number);
-    let is_forced =
-        |number: &str| !is_own_wish && matches!(codes::read(number), Some(Code::Set(_) | Code::Sit(_)));
+    let is_forced = |number: &str| {
+        !is_own_wish && matches!(feature_codes::read(number), Some(Code::Set(_) | Code::Sit(_)))
+    };
     let sought = flow.as_ref().unwrap_or(to).iter().map(|number| {
-        let number = codes::speed_dial(known.view, tenant, &from.number, number).unwrap_or(number);
+        let number = feature_codes::speed_dial(known.view, tenant, &from.number, number).unwrap_or(number);
         let nobody = || Party { number: number.to_owned(), name: String::new() };
         let mut cause = Cause::NotRegistered;
         let (to, targets, place) = match known.view.extension(tenant, number) {
@@ -311,8 +319,8 @@ pub fn seek(
 /// else that call.
 fn talks_to(known: &Known<'_>, call: &Call, leg: LegId, by: CallId) -> Option<(Party, Target)> {
     let other = call.bridge.keys().find(|other| **other != leg)?;
-    let other = known.view.legs.get(other)?;
-    let by_call = joined::target(known, known.view.legs.get(&leg)?, &other.party, by);
+    let other = known.view.calls.legs.get(other)?;
+    let by_call = linked_calls::target(known, known.view.calls.legs.get(&leg)?, &other.party, by);
     if !other.trunk.is_empty() || known.view.extension(call.tenant, &other.party.number).is_none() {
         return Some((other.party.clone(), by_call?));
     }
@@ -358,7 +366,7 @@ mod tests {
         assert_ne!(why(&state, "+442"), Some(Cause::Declined));
         let withheld = route_caller(&state, &here(), TenantId(1), ("+442", true), "101");
         assert_eq!(withheld.unwrap_err().cause, Cause::Declined);
-        state.engaged.insert((TenantId(1), "101".into()), 1);
+        state.calls.legs_per_number.insert((TenantId(1), "101".into()), 1);
         assert_eq!(why(&state, "+442"), Some(Cause::Busy));
     }
 }

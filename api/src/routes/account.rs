@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use serde::Deserialize;
 use tandem_cluster::archive::{Archive, ArchiveError};
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 use tandem_state::{ClusterTime, Command, EntryKind, NewEntry, Reply, TenantId};
 use utoipa::ToSchema;
 
@@ -40,7 +40,7 @@ pub(crate) async fn list(
 ) -> Result<Answer<List<BalanceView>>, Problem> {
     session.operator()?;
     let first = page.after::<TenantId>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let accounts = session.view.accounts.range((first, Bound::Unbounded));
+    let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
     let accounts = accounts.filter_map(|(id, _)| Some((*id, BalanceView::of(&session.view, *id)?)));
     let (found, next_cursor) = page.cut(accounts, |(id, _)| *id)?;
     Ok(session.answer(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor }))
@@ -175,7 +175,7 @@ pub(crate) async fn blocks(
 fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blocks {
     let after = page.after::<(TenantId, String)>()?;
     let first = only.or(after.as_ref().map(|(tenant, _)| *tenant)).map_or(Bound::Unbounded, Bound::Included);
-    let accounts = session.view.accounts.range((first, Bound::Unbounded));
+    let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
     let accounts = accounts.take_while(|(tenant, _)| only.is_none_or(|only| only == **tenant));
     let blocked = accounts.flat_map(|(tenant, account)| {
         let of = |(number, caller): (&String, &_)| {

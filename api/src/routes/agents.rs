@@ -103,7 +103,7 @@ pub(crate) async fn attend(
 fn shown(view: &State, tenant: TenantId, extension: &str) -> AgentView {
     let (state, since) = view.agent(tenant, extension);
     let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.is_served_by(extension));
-    let known = view.agents.get(&(tenant, extension.to_owned()));
+    let known = view.queues.agents.get(&(tenant, extension.to_owned()));
     let reason = match known.and_then(|agent| agent.absence.as_ref()) {
         Some(Absence::Paused(reason)) => reason.clone(),
         _ if state != AgentState::Paused => String::new(),

@@ -88,7 +88,7 @@ pub(crate) async fn invite(
         return Err(Problem::invalid("node", "a name has 1 to 63 of a-z, 0-9 and -"));
     }
     if let Some(name) = &node
-        && change.session.view.nodes.values().any(|record| record.name == *name)
+        && change.session.view.nodes.records.values().any(|record| record.name == *name)
     {
         return Err(Problem::conflict(format!(
             "a node {name} is there already; remove it first if it is lost"

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use tandem_record::encode;
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::ConfigChange;
+use tandem_state::config::apply_file::WantedConfig;
 use tandem_state::config::diff::{PlanError, plan};
-use tandem_state::config::wanted::WantedConfig;
 use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
 

@@ -180,7 +180,7 @@ impl Pump {
 
     /// A stream lives no longer than its token.
     fn may_read(&self, view: &State) -> Result<(), Over> {
-        if view.claims.contains_key(&(Kind::Token, self.token_id.clone())) { Ok(()) } else { Err(Over) }
+        if view.index.claims.contains_key(&(Kind::Token, self.token_id.clone())) { Ok(()) } else { Err(Over) }
     }
 
     async fn send(&self, message: Message) -> Result<(), Over> {

@@ -112,7 +112,7 @@ fn asked<'a>(view: &'a State, file: &str) -> Option<(String, TenantId, &'a Devic
         let (vendor, name) = template.split_once('/')?;
         let (before, after) = name.split_once(MAC)?;
         let mac = Device::plain_key(file.strip_prefix(before)?.strip_suffix(after)?);
-        let (owner, _) = view.claims.get(&(Kind::Device, mac.clone()))?;
+        let (owner, _) = view.index.claims.get(&(Kind::Device, mac.clone()))?;
         let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == vendor)?;
         Some(((*template).to_owned(), *owner, device))
     })
@@ -141,7 +141,7 @@ fn rendered(view: &State, owner: TenantId, device: &Device, template: &str) -> O
 /// SIP host and API of each node: one of each site in turn, so that a phone's second is elsewhere. Phones spread over them by their address.
 fn servers<'a>(view: &'a State, mac: &str) -> Vec<(&'a str, &'a str)> {
     let mut sites: BTreeMap<&str, Vec<(&str, &str)>> = BTreeMap::new();
-    for node in view.nodes.values().filter(|node| node.role == Role::Full) {
+    for node in view.nodes.records.values().filter(|node| node.role == Role::Full) {
         sites.entry(&node.site).or_default().push((&node.sip_advertise, &node.api_url));
     }
     let turn =

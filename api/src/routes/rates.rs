@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_record::encode;
+use tandem_state::billing::rates::{PriceChange, Rates};
 use tandem_state::config::{ConfigChange, RateDeck, RateTable};
-use tandem_state::rates::{PriceChange, Rates};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 use utoipa::IntoParams;
 

@@ -91,6 +91,6 @@ pub(crate) async fn tape(
     let command = Command::Tape { call, by: None, on: Some(body.recording) };
     let done = carry_out(&api, &session, key, command).await?;
     let view = api.cluster.view();
-    let tape = view.calls.get(&call).and_then(|call| call.tape.as_ref());
+    let tape = view.calls.active.get(&call).and_then(|call| call.tape.as_ref());
     Ok(Answer::ok(done.position, Taped { recording: tape.is_some_and(|tape| tape.since.is_some()) }))
 }

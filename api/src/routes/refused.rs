@@ -39,7 +39,7 @@ pub(crate) async fn list(
 
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> RefusedPhones {
     let from = page.after::<RefusedRow>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.refused.range((from, Bound::Unbounded));
+    let following = session.view.registrations.failures.range((from, Bound::Unbounded));
     let following = following.filter(|(_, one)| tenant.is_none() || one.phone.tenant == tenant);
     let (found, next_cursor) = page.cut(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, one)| RefusedView::of(&session.view, one)).collect();
@@ -57,7 +57,7 @@ pub(crate) async fn bans(
     session.operator()?;
     let now = api.cluster.now();
     let from = page.after::<IpAddr>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.guessers.range((from, Bound::Unbounded));
+    let following = session.view.registrations.failing_hosts.range((from, Bound::Unbounded));
     let following = following.filter(|(_, guesser)| guesser.banned_until > now);
     let (found, next_cursor) = page.cut(following, |(address, _)| **address)?;
     let items = found.into_iter().map(|(address, guesser)| BanView::of(*address, guesser)).collect();

@@ -44,7 +44,7 @@ async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, page: &Pag
         Some(place) => Bound::Excluded(place),
         None => first().map_or(Bound::Unbounded, Bound::Included),
     };
-    let following = session.view.bindings.range((from, Bound::Unbounded));
+    let following = session.view.registrations.bindings.range((from, Bound::Unbounded));
     let following = following.take_while(|((of, ..), _)| tenant.is_none_or(|tenant| *of == tenant));
     let (found, next_cursor) = page.cut(following, |(place, _)| (*place).clone())?;
     let members = api.liveness.members(&api.cluster).await;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_cluster::archive::{ArchiveError, CdrQuery};
+use tandem_state::billing::money::Money;
 use tandem_state::bounds::CORRECTIONS_MAX;
-use tandem_state::money::Money;
 use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId};
 use utoipa::ToSchema;
 
@@ -67,7 +67,7 @@ pub(crate) async fn rerate(
     if until.is_some_and(|until| until <= since) {
         return Err(Problem::invalid("until", "is not after `since`"));
     }
-    let after = session.view.accounts.get(&id).map(|account| account.corrected);
+    let after = session.view.billing.accounts.get(&id).map(|account| account.corrected);
     let none = || Problem::not_found(format!("tenant {tenant} has no account: its calls are not charged"));
     let after = after.ok_or_else(none)?;
     let payers: Vec<TenantId> = std::iter::once(id).chain(session.view.reseller(id)).collect();
@@ -93,7 +93,7 @@ pub(crate) async fn rerate(
 
 /// Waits until the archive has all of an account's ledger that the session's view has.
 async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(), Problem> {
-    let entries = session.view.accounts.get(&payer).map_or(0, |account| account.entries);
+    let entries = session.view.billing.accounts.get(&payer).map_or(0, |account| account.entries);
     let deadline = tokio::time::Instant::now() + READABLE;
     loop {
         let archive = api.cluster.archive();

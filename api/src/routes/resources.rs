@@ -303,7 +303,7 @@ pub(super) async fn put<T: Listed>(
     }
     let done = carry_out(api, &session, once, Command::Configure { changes }).await?;
     let view = api.cluster.view();
-    let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.get(&tenant) };
+    let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was removed at the same time"))?;
     Ok(Answer::ok(done.position, shown(&view, *id, &one)))
 }
@@ -317,8 +317,12 @@ pub(super) async fn remove<T: Listed>(
     if !T::IS_TENANT || session.operator().is_err() {
         owner(&session, &tenant)?;
     }
-    let known =
-        session.view.tenants.get(&tenant).and_then(|id| session.view.find::<T>(*id, &T::plain_key(&key)));
+    let known = session
+        .view
+        .tenants
+        .by_name
+        .get(&tenant)
+        .and_then(|id| session.view.find::<T>(*id, &T::plain_key(&key)));
     if known.is_some_and(|known| !is_his(&session, known)) {
         return Err(Problem::not_found(format!("no {} {key}", T::NOUN)));
     }

@@ -61,7 +61,7 @@ fn is_refused(session: &Session, cdr: &Cdr, told: &mut SalvageView) -> Result<bo
         told.of_no_tenant.push(cdr.id.clone());
         return Ok(true);
     }
-    if view.calls.contains_key(&cdr.call) {
+    if view.calls.active.contains_key(&cdr.call) {
         told.different.push(cdr.id.clone());
         return Ok(true);
     }

@@ -199,7 +199,7 @@ async fn proved<'a>(
     // It counts from the beginning: many tries at once are many tries.
     api.guesses.failed(parties, Instant::now());
     let wrong = || Problem::unauthorized("the address, the password or the code is wrong");
-    let known = view.claims.get(&(Kind::User, email.to_owned()));
+    let known = view.index.claims.get(&(Kind::User, email.to_owned()));
     let known = known.and_then(|(owner, key)| Some((*owner, view.find::<User>(*owner, key)?)));
     let is_right = people::knows_password(known.map(|(_, user)| user), password, from).await;
     // Who was sent away has not tried.
@@ -297,7 +297,7 @@ fn shown(api: &Api, session: &LoggedIn) -> Result<SessionView, Problem> {
         home.and_then(|tenant| Some((view.tenant(tenant)?, view.extension(tenant, &token.extension)?)));
     let here = api.cluster.node_id();
     let mut nodes: Vec<_> =
-        view.nodes.values().filter(|node| node.role == tandem_state::Role::Full).collect();
+        view.nodes.records.values().filter(|node| node.role == tandem_state::Role::Full).collect();
     nodes.sort_by_key(|node| (node.id != here, node.id));
     Ok(SessionView {
         token: secret.clone(),

@@ -22,7 +22,8 @@ pub(crate) async fn list(
     Query(page): Query<PageQuery>,
 ) -> Result<Answer<List<Value>>, Problem> {
     let from = page.after::<String>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.tenants.range((from, Bound::Unbounded)).filter(|(_, id)| session.sees(**id));
+    let following =
+        session.view.tenants.by_name.range((from, Bound::Unbounded)).filter(|(_, id)| session.sees(**id));
     let (found, next_cursor) = page.cut(following, |(name, _)| (*name).clone())?;
     let found = found.into_iter().filter_map(|(_, id)| Some((*id, session.view.tenant(*id)?)));
     let items = found.map(|(id, tenant)| resources::shown(&session.view, id, tenant)).collect();

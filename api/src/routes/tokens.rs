@@ -48,7 +48,7 @@ impl TokenBody {
             if self.tenant.is_some() || self.role.is_some() || self.extension.is_some() {
                 return Err(Problem::invalid(field, "says it all: leave out tenant, role and extension"));
             }
-            let known = view.claims.get(&(kind, key.clone())).map(|(owner, _)| *owner);
+            let known = view.index.claims.get(&(kind, key.clone())).map(|(owner, _)| *owner);
             return known.ok_or_else(|| Problem::invalid(field, format!("no {field} {key}")));
         }
         match (self.role, &self.extension) {
@@ -152,7 +152,7 @@ pub(crate) async fn remove(
     Order { session, key }: Order,
 ) -> Result<Gone, Problem> {
     session.operator()?;
-    let owner = session.view.claims.get(&(Kind::Token, id.clone())).map(|(owner, _)| *owner);
+    let owner = session.view.index.claims.get(&(Kind::Token, id.clone())).map(|(owner, _)| *owner);
     if key.is_none() && owner.is_none() {
         return Err(Problem::not_found(format!("no token {id}")));
     }

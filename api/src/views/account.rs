@@ -34,10 +34,10 @@ impl AccountView {
     pub(crate) fn of(state: &State, id: TenantId) -> Option<AccountView> {
         let tenant = state.tenant(id)?;
         let terms = tenant.account.as_ref()?;
-        let account = state.accounts.get(&id).cloned().unwrap_or_default();
+        let account = state.billing.accounts.get(&id).cloned().unwrap_or_default();
         Some(AccountView {
             balance: account.balance.to_string(),
-            reserved: state.usage.get(&id).copied().unwrap_or_default().reserved.to_string(),
+            reserved: state.tenants.usage.get(&id).copied().unwrap_or_default().reserved.to_string(),
             credit_limit: terms.credit_limit.to_string(),
             currency: tenant.currency.clone(),
             rate_deck: terms.rate_deck.clone(),

@@ -74,7 +74,7 @@ impl CallView {
             answer: call.answer.map(rfc3339),
             node: node_name(state, call.owner),
             epoch: call.epoch.0,
-            legs: call.legs.iter().filter_map(|id| state.legs.get(id)).map(LegView::of).collect(),
+            legs: call.legs.iter().filter_map(|id| state.calls.legs.get(id)).map(LegView::of).collect(),
         }
     }
 }

@@ -81,7 +81,7 @@ pub struct OtherView {
 impl CheckupView {
     pub(crate) fn of(view: &State, node: NodeId, findings: Vec<Finding>) -> CheckupView {
         let name = |id: NodeId| view.node_name(id);
-        let others = view.nodes.values().filter(|record| record.id != node);
+        let others = view.nodes.records.values().filter(|record| record.id != node);
         CheckupView {
             node: name(node),
             findings: findings.into_iter().map(FindingView::from).collect(),

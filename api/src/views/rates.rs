@@ -1,8 +1,8 @@
 //! Imported price lists.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::billing::rates::PriceChange;
 use tandem_state::config::{Rate, RateTable};
-use tandem_state::rates::PriceChange;
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;

@@ -68,7 +68,7 @@ impl NewTokenView {
         secret: String,
     ) -> NewTokenView {
         let (role, tenant) = speaks_for(state, owner, token);
-        let node = state.nodes.get(&here).filter(|_| token.once);
+        let node = state.nodes.records.get(&here).filter(|_| token.once);
         let url = node.map(|node| match token.device.is_empty() {
             true => format!("{}/#link={secret}", node.api_url),
             false => format!("{}/provision/{secret}/", node.api_url),

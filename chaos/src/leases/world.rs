@@ -8,7 +8,7 @@ mod work;
 use std::collections::BTreeMap;
 
 use tandem_record::Rules;
-use tandem_state::lease::Standing;
+use tandem_state::nodes::lease::Standing;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
     Applied, Batch, ClusterTime, Command, EventKind, Incarnation, LeaseEnd, NodeEpoch, NodeId, NodeRecord,
@@ -227,7 +227,7 @@ impl<W: Work> World<W> {
 
     fn announce(&mut self, id: NodeId, incarnation: Incarnation) {
         let node = self.node(id);
-        let known = node.state.nodes.get(&id).map(|record| record.incarnation);
+        let known = node.state.nodes.records.get(&id).map(|record| record.incarnation);
         if !node.is_alive(incarnation) || known >= Some(incarnation) {
             return;
         }
@@ -285,7 +285,7 @@ impl<W: Work> World<W> {
             return;
         }
         let node = self.node(leader);
-        let known = node.state.nodes.get(&leader).map(|record| (record.incarnation, record.epoch));
+        let known = node.state.nodes.records.get(&leader).map(|record| (record.incarnation, record.epoch));
         if known == Some((node.incarnation, node_epoch)) {
             node.told(now_ms, Standing::Leased { epoch: node_epoch, stands: true, attempt });
         }

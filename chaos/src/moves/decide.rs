@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use tandem_state::config::Proxy;
-use tandem_state::lease::Belief;
+use tandem_state::nodes::lease::Belief;
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, NodeEpoch, NodeId};
 use tandem_switching::Call;
-use tandem_switching::dialog::DialogId;
+use tandem_switching::context::{Known, Lease, Surroundings};
 use tandem_switching::endpoint::Endpoint;
-use tandem_switching::errand::Errand;
-use tandem_switching::known::{Known, Lease, Surroundings};
-use tandem_switching::price::PriceList;
-use tandem_switching::reception::Reception;
-use tandem_switching::registration::BindingId;
+use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::registrar::registration::BindingId;
+use tandem_switching::requests::Reception;
+use tandem_switching::requests::task::Errand;
 use tandem_switching::routing::Here;
-use tandem_switching::trunks::Hop;
+use tandem_switching::routing::rating::PriceList;
+use tandem_switching::routing::trunks::Hop;
 
 use super::Mutant;
 use super::process::Owned;

@@ -1,14 +1,14 @@
 //! Between a node and the log: its proposals and their outcomes, and what it does about what happened. What that is, is decided
-//! by [`tandem_switching::following`] and [`tandem_switching::succession`].
+//! by [`tandem_switching::failover::follower`] and [`tandem_switching::failover::takeover`].
 
 use std::collections::BTreeSet;
 
 use tandem_state::{Applied, Batch, CallId, Command, Event, EventKind, NodeId, Outcome};
 use tandem_switching::call::{Input, Proposal};
 use tandem_switching::endpoint::{self, Abandoned};
-use tandem_switching::errand::{self, WriteCdr};
-use tandem_switching::following::{self, Order, Present};
-use tandem_switching::succession::{self, Succession};
+use tandem_switching::failover::follower::{self, Order, Present};
+use tandem_switching::failover::takeover::{self, Succession};
+use tandem_switching::requests::task::{self, WriteCdr};
 use tandem_switching::{Machine, proposal};
 
 use super::Mutant;
@@ -59,7 +59,7 @@ impl Sim {
                 }
                 self.input_of(id, call, had, Input::Proposed { what, outcome });
             }
-            Asked::Errand(nth) => self.errand(id, nth, errand::Input::Proposed(outcome)),
+            Asked::Errand(nth) => self.errand(id, nth, task::Input::Proposed(outcome)),
             Asked::Nobody => {}
         }
     }
@@ -77,7 +77,8 @@ impl Sim {
                 self.node_happens(0, 5, id, ToNode::Told(origin.seq, outcome.clone()));
             }
         }
-        let announced = self.state(id).nodes.get(&id).is_some_and(|record| record.incarnation == incarnation);
+        let announced =
+            self.state(id).nodes.records.get(&id).is_some_and(|record| record.incarnation == incarnation);
         let late = !self.work.calm && self.random.chance(30);
         let lag_ms = self.random.between(0, if late { 150 } else { 3 });
         let process = self.process(id);
@@ -104,7 +105,7 @@ impl Sim {
 
     pub(super) fn follow(&mut self, id: NodeId, events: &[Event]) {
         let kinds = events.iter().map(|event| &event.kind);
-        let orders: Vec<Order> = self.decide(id, |_, known| following::follow(*known, kinds).collect());
+        let orders: Vec<Order> = self.decide(id, |_, known| follower::follow(*known, kinds).collect());
         orders.into_iter().for_each(|order| self.obey(id, order));
     }
 
@@ -112,7 +113,7 @@ impl Sim {
     fn reconcile(&mut self, id: NodeId) {
         let recorded = self.process(id).calls.iter().filter(|(_, owned)| owned.machine.is_recorded());
         let present = Present { recorded: recorded.map(|(call, _)| *call).collect(), bindings: Vec::new() };
-        let orders: Vec<Order> = self.decide(id, |_, known| following::reconcile(*known, &present).collect());
+        let orders: Vec<Order> = self.decide(id, |_, known| follower::reconcile(*known, &present).collect());
         orders.into_iter().for_each(|order| self.obey(id, order));
     }
 
@@ -123,7 +124,7 @@ impl Sim {
             // Nobody has one in this world.
             Order::Call(..) | Order::HangUp(_) => {}
             Order::CameBack(binding) => {
-                self.tell_calls(id, |known, call| succession::came_back(known, call, &binding));
+                self.tell_calls(id, |known, call| takeover::came_back(known, call, &binding));
             }
             Order::Lose(calls) => self.lose_calls(id, &calls),
             Order::Turn(call, turn) => self.input(id, call, tandem_switching::call::Input::Turn(turn)),
@@ -134,10 +135,10 @@ impl Sim {
             Order::TakeOver { call, is_proven } => self.take_over(id, call, is_proven),
             Order::EndInLog(call) => self.end_in_log(id, call),
             Order::FlowNodeLost(node) => {
-                self.tell_calls(id, |known, call| succession::flow_node_lost(known, call, node));
+                self.tell_calls(id, |known, call| takeover::flow_node_lost(known, call, node));
             }
             Order::FlowNodeBack(node) => {
-                self.tell_calls(id, |known, call| succession::flow_node_back(known, call, node));
+                self.tell_calls(id, |known, call| takeover::flow_node_back(known, call, node));
             }
             Order::Drain(on) => self.follow_drain(id, on),
         }
@@ -146,7 +147,7 @@ impl Sim {
     fn tell_calls(
         &mut self,
         id: NodeId,
-        told: impl Fn(&tandem_switching::known::Known<'_>, &tandem_switching::Call) -> Vec<Input>,
+        told: impl Fn(&tandem_switching::context::Known<'_>, &tandem_switching::Call) -> Vec<Input>,
     ) {
         let calls: Vec<CallId> = self.process(id).calls.keys().copied().collect();
         for call in calls {
@@ -178,13 +179,13 @@ impl Sim {
 
     /// Goes on with a call that is this node's since the log said so.
     fn take_over(&mut self, id: NodeId, call: CallId, is_proven: bool) {
-        let is_own = |sim: &Sim| sim.state(id).calls.get(&call).is_some_and(|call| call.owner == id);
+        let is_own = |sim: &Sim| sim.state(id).calls.active.get(&call).is_some_and(|call| call.owner == id);
         if !is_own(self) || self.process(id).calls.contains_key(&call) {
             return;
         }
         let mutant = self.work.mutant;
         let begun = self.decide(id, |_, known| {
-            let record = known.view.calls.get(&call)?;
+            let record = known.view.calls.active.get(&call)?;
             let mut succession = Succession::new(known, record, is_proven)?;
             succession.record.epoch = mutant.numbered(record.epoch);
             let media = media(id, succession.ends());

@@ -65,7 +65,7 @@ impl Sim {
         let talks = |sim: &Sim| {
             let dialog = sim.work.phones.get(nth)?.dialog(message.call_id())?;
             let leg = dialog.leg().filter(|leg| sim.work.witness.joined.contains(leg))?;
-            let call = sim.newest().calls.get(&sim.work.witness.call_of(leg)?)?.id;
+            let call = sim.newest().calls.active.get(&sim.work.witness.call_of(leg)?)?.id;
             (dialog.stage == Stage::Talking && sim.both_talk(call)).then_some(call)
         };
         let talked = talks(self);
@@ -134,7 +134,8 @@ impl Sim {
         let newest = self.newest();
         let mut silent: Vec<(NodeId, CallId, CallEpoch)> = Vec::new();
         for (id, process) in &self.work.processes {
-            let stale = |call: &CallId| newest.calls.get(call).is_some_and(|record| record.owner != *id);
+            let stale =
+                |call: &CallId| newest.calls.active.get(call).is_some_and(|record| record.owner != *id);
             let heard = |call: &CallId| self.dialogs_of(*call).any(|(_, dialog)| dialog.media == Some(*id));
             let calls = process.calls.iter().filter(|(call, _)| stale(call) && !heard(call));
             silent.extend(calls.map(|(call, held)| (*id, *call, held.epoch)));

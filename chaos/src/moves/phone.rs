@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::{LegId, NodeId};
-use tandem_switching::dialog::DialogId;
+use tandem_switching::endpoint::dialog::DialogId;
 
 use crate::world::Random;
 use account::Account;

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use tandem_sip::digest::NonceKey;
 use tandem_state::{CallEpoch, CallId, ClusterTime, LegId, NodeId};
 use tandem_switching::call::{self, Settings};
-use tandem_switching::dialog::DialogId;
 use tandem_switching::endpoint::Endpoint;
-use tandem_switching::errand::{self, Errand};
-use tandem_switching::reception::{Reception, Terms};
+use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::requests::task::{self, Errand};
+use tandem_switching::requests::{Reception, Terms};
 use tandem_switching::{Call, Machine};
 
 use crate::world::Random;
@@ -113,7 +113,7 @@ impl Process {
     }
 
     /// The next thing that an errand asks for.
-    pub(super) fn next_of_errands(&mut self) -> Option<(u64, errand::Output)> {
+    pub(super) fn next_of_errands(&mut self) -> Option<(u64, task::Output)> {
         self.errands.iter_mut().find_map(|(nth, errand)| Some((*nth, errand.poll_output()?)))
     }
 

@@ -3,10 +3,10 @@
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallId, Flow, NodeId, Quality};
 use tandem_switching::call::{self, Chore};
-use tandem_switching::dialog::{Event, OwnsDialogs};
+use tandem_switching::endpoint::dialog::{Event, OwnsDialogs};
 use tandem_switching::endpoint::{self, Input, Request};
-use tandem_switching::errand::{self, Errand, WriteCdr};
-use tandem_switching::reception::{self, NewCall};
+use tandem_switching::requests::task::{self, Errand, WriteCdr};
+use tandem_switching::requests::{self, NewCall};
 use tandem_switching::routing;
 use tandem_switching::{Call, Machine};
 
@@ -61,27 +61,27 @@ impl Sim {
         self.decide(id, |deciders, known| deciders.reception.receive(known, request));
     }
 
-    fn reception_asks(&mut self, id: NodeId, output: reception::Output) {
+    fn reception_asks(&mut self, id: NodeId, output: requests::Output) {
         match output {
-            reception::Output::Answer(request, answer) => {
+            requests::Output::Answer(request, answer) => {
                 self.endpoint(id, Input::Answer { request, answer });
             }
-            reception::Output::Begin(new) => self.begin(id, *new),
-            reception::Output::Refused(refused) => {
+            requests::Output::Begin(new) => self.begin(id, *new),
+            requests::Output::Refused(refused) => {
                 let errand = self.decide(id, |_, known| WriteCdr::of_refused(known, *refused));
                 self.run_errand(id, Box::new(errand));
             }
             // Nobody waits in line here.
-            reception::Output::Enlist(mut errand) => {
-                self.decide(id, |_, known| errand.handle_input(known, errand::Input::Turn));
+            requests::Output::Enlist(mut errand) => {
+                self.decide(id, |_, known| errand.handle_input(known, task::Input::Turn));
                 self.run_errand(id, errand);
             }
-            reception::Output::Drop(request) => self.endpoint(id, Input::Drop(request)),
+            requests::Output::Drop(request) => self.endpoint(id, Input::Drop(request)),
             // Nobody dials codes here.
-            reception::Output::Join(_)
-            | reception::Output::Refreshed(..)
-            | reception::Output::Propose(_)
-            | reception::Output::Count(_) => {}
+            requests::Output::Join(_)
+            | requests::Output::Refreshed(..)
+            | requests::Output::Propose(_)
+            | requests::Output::Count(_) => {}
         }
     }
 
@@ -111,7 +111,7 @@ impl Sim {
         process.errands.insert(process.errands_run, errand);
     }
 
-    pub(super) fn errand(&mut self, id: NodeId, nth: u64, input: errand::Input) {
+    pub(super) fn errand(&mut self, id: NodeId, nth: u64, input: task::Input) {
         self.decide(id, |deciders, known| {
             if let Some(errand) = deciders.errands.get_mut(&nth) {
                 errand.handle_input(known, input);
@@ -119,18 +119,18 @@ impl Sim {
         });
     }
 
-    fn errand_asks(&mut self, id: NodeId, nth: u64, output: errand::Output) {
+    fn errand_asks(&mut self, id: NodeId, nth: u64, output: task::Output) {
         match output {
-            errand::Output::Propose(command) => self.propose(id, *command, Asked::Errand(nth)),
-            errand::Output::CatchUp => self.node_happens(1, 40, id, ToNode::CaughtUp(nth)),
-            errand::Output::AskPhones(bindings) => {
-                self.errand(id, nth, errand::Input::Phones(vec![None; bindings.len()]));
+            task::Output::Propose(command) => self.propose(id, *command, Asked::Errand(nth)),
+            task::Output::CatchUp => self.node_happens(1, 40, id, ToNode::CaughtUp(nth)),
+            task::Output::AskPhones(bindings) => {
+                self.errand(id, nth, task::Input::Phones(vec![None; bindings.len()]));
             }
-            errand::Output::Answer(request, answer) => {
+            task::Output::Answer(request, answer) => {
                 self.endpoint(id, Input::Answer { request: *request, answer });
             }
             // Bindings have no machines here: phones neither leave nor fall silent.
-            errand::Output::Bound(..) | errand::Output::Refreshed(..) | errand::Output::Notify(..) => {}
+            task::Output::Bound(..) | task::Output::Refreshed(..) | task::Output::Notify(..) => {}
         }
     }
 
@@ -176,7 +176,7 @@ impl Sim {
                 self.node_happens(1, 30, id, ToNode::Input(call, had, figures));
             }
             Err(Chore::PassOnHangUp(cause)) => {
-                let owner = self.state(id).calls.get(&call).map(|call| call.owner);
+                let owner = self.state(id).calls.active.get(&call).map(|call| call.owner);
                 if let Some(owner) = owner.filter(|owner| *owner != id) {
                     self.tell(id, owner, Tell::HangUp(call, cause));
                 }

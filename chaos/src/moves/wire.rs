@@ -1,11 +1,12 @@
 //! What leaves a node, and when. A message waits a moment in its way's queue (longer where a connection is slow); whether the
 //! node may speak is asked when it leaves, of the node that made it and of the one that holds the phone's flow, if that is
-//! another. The rules are [`tandem_switching::authority`]; who asks them, `actors::gate` and `actors::peers`, is modelled.
+//! another. The rules are [`tandem_switching::failover::authority`]; who asks them, `actors::gate` and `actors::peers`, is modelled.
 
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallId, Flow, NodeEpoch, NodeId};
-use tandem_switching::dialog::DialogId;
-use tandem_switching::{authority, call};
+use tandem_switching::call;
+use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::failover::authority;
 
 use super::Mutant;
 use super::work::{Happens, Sim, ToNode, flow};
@@ -66,7 +67,7 @@ impl Sim {
             return self.holds(id) && self.may_ask(id, &packet.message);
         };
         let process = self.work.processes.get(&id);
-        let is_own = match self.state(id).calls.get(&call) {
+        let is_own = match self.state(id).calls.active.get(&call) {
             Some(call) => call.owner == id && call.epoch == epoch,
             None => {
                 process.and_then(|process| process.moved.get(&call)).is_none_or(|latest| *latest <= epoch)

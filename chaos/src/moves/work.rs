@@ -10,7 +10,7 @@ use tandem_state::{
 };
 use tandem_switching::Now;
 use tandem_switching::call::Input;
-use tandem_switching::errand;
+use tandem_switching::requests::task;
 
 use super::people::PHONES_MAX;
 use super::phone::{Phone, extension};
@@ -229,7 +229,7 @@ impl Sim {
             ToNode::Told(seq, outcome) => self.outcome(id, seq, Some(outcome)),
             ToNode::Follow(events) => self.follow(id, &events),
             ToNode::Input(call, had, input) => self.input_of(id, call, had, input),
-            ToNode::CaughtUp(nth) => self.errand(id, nth, errand::Input::CaughtUp(true)),
+            ToNode::CaughtUp(nth) => self.errand(id, nth, task::Input::CaughtUp(true)),
             ToNode::HandOver => self.hand_over(id),
             ToNode::Drain(on) => self.order_drain(id, on),
         }

@@ -172,8 +172,13 @@ impl People {
             return self.tell(Command::Tick);
         };
         let change = if below(&mut self.random, 4) == 0 {
-            let queue =
-                self.state.calls.get(&id).and_then(|call| call.queued.as_ref()).map(|one| one.queue.clone());
+            let queue = self
+                .state
+                .calls
+                .active
+                .get(&id)
+                .and_then(|call| call.queued.as_ref())
+                .map(|one| one.queue.clone());
             self.witness.callers.entry(id).and_modify(|(_, count)| *count += 1);
             CallChange {
                 program: Some(waits(&queue.unwrap_or_default(), in_vain + 1)),
@@ -211,7 +216,7 @@ impl People {
     }
 
     fn wants_to_be_called(&mut self, id: CallId) -> Result<(), String> {
-        let queued = self.state.calls.get(&id).and_then(|call| call.queued.as_ref());
+        let queued = self.state.calls.active.get(&id).and_then(|call| call.queued.as_ref());
         let Some(queued) = queued else { return self.hangs_up(id) };
         self.witness.leaves(id, Appointment::id_in_queue(&queued.queue, queued.place));
         let program = Some(stands(QueueStand::called_back(&queued.queue)));

@@ -213,7 +213,7 @@ impl<W: Workload> World<W> {
     /// down: only a new process of the node ends it.
     fn take_lease(&mut self, id: NodeId) {
         let node = self.node(id);
-        let record = node.replica.state.nodes.get(&id);
+        let record = node.replica.state.nodes.records.get(&id);
         let Some(record) = record.filter(|record| record.incarnation == node.incarnation) else { return };
         if node.client.waiting() == 0 {
             let (node_epoch, mark) = (record.epoch, Mark::default());

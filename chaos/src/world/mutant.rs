@@ -1,6 +1,6 @@
 //! Rules broken on purpose: a simulator that does not notice these within its ordinary seeds is not worth running.
 
-use tandem_state::tables::Window;
+use tandem_state::nodes::Window;
 use tandem_state::{Batch, ClusterTime, State};
 
 /// A broken rule.
@@ -63,9 +63,9 @@ impl Mutant {
 }
 
 fn each_window(state: &mut State, edit: impl Fn(&mut Window)) {
-    let nodes: Vec<_> = state.windows.keys().copied().collect();
+    let nodes: Vec<_> = state.nodes.windows.keys().copied().collect();
     for node in nodes {
-        if let Some(window) = state.windows.get_mut(&node) {
+        if let Some(window) = state.nodes.windows.get_mut(&node) {
             edit(window);
         }
     }

@@ -266,7 +266,7 @@ pub(crate) fn leads(view: &State, tenant: &str, number: &str) -> Option<String> 
 }
 
 pub(crate) fn bound<'a>(view: &'a State, contact: &Contact) -> Option<&'a Binding> {
-    view.bindings.get(&(acme(view), contact.extension.clone(), contact.key()))
+    view.registrations.bindings.get(&(acme(view), contact.extension.clone(), contact.key()))
 }
 
 fn acme(view: &State) -> TenantId {

@@ -106,9 +106,10 @@ async fn tell(secrets: &Secrets, who: &Client, peer: NodeId, address: &str) -> R
 /// Of the nodes that are known to be dead, and not down yet, the one whose lease ends next: that with the fewest calls, for
 /// the calls of another would be given to it.
 fn next(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> {
-    let is_dead =
-        |node: NodeId| view.nodes.get(&node).map(|record| record.incarnation) == deaths.get(&node).copied();
-    let calls = |node: NodeId| view.calls.values().filter(|call| call.owner == node).count();
+    let is_dead = |node: NodeId| {
+        view.nodes.records.get(&node).map(|record| record.incarnation) == deaths.get(&node).copied()
+    };
+    let calls = |node: NodeId| view.calls.active.values().filter(|call| call.owner == node).count();
     let dead = deaths.keys().copied().filter(|node| is_dead(*node) && !view.is_down(*node));
     dead.min_by_key(|node| (calls(*node), *node))
 }
@@ -117,7 +118,7 @@ impl Node {
     /// What this process leaves.
     pub(crate) fn testament(&self) -> Testament {
         let view = self.shared.view.load();
-        let others = view.nodes.values().filter(|record| record.id != self.id());
+        let others = view.nodes.records.values().filter(|record| record.id != self.id());
         let peers = others.map(|record| (record.id, record.cluster_address.clone())).collect();
         Testament { who: self.peers.introduction().clone(), peers }
     }
@@ -130,7 +131,7 @@ impl Node {
         let ended = async {
             loop {
                 let view = self.shared.view.load_full();
-                let record = view.nodes.get(&node).filter(|record| record.incarnation == incarnation);
+                let record = view.nodes.records.get(&node).filter(|record| record.incarnation == incarnation);
                 let Some(record) = record.filter(|_| !view.is_down(node)) else { return };
                 if next(&view, &self.shared.deaths()) == Some(node) {
                     let _ =

@@ -238,7 +238,9 @@ pub(crate) async fn tend(node: Arc<Node>) {
         node.lead_from_home(&mut reign).await;
         raise_rules(&node, &mut raised);
         let view = node.shared.view.load();
-        let idle = view.expiries.is_empty() && view.idempotency.is_empty() && view.calls.is_empty();
+        let idle = view.registrations.expiries.is_empty()
+            && view.nodes.idempotency.is_empty()
+            && view.calls.active.is_empty();
         let due = if idle { node.timing.tick_idle } else { node.timing.tick };
         if ticked.elapsed() + LOOK / 2 >= due {
             ticked = Instant::now();
@@ -255,7 +257,7 @@ const RAISE_PAUSE: Duration = Duration::from_secs(2);
 fn raise_rules(node: &Arc<Node>, raised: &mut Option<Instant>) {
     let view = node.shared.view.load();
     let membership = node.shared.membership.load();
-    let of_member = |id: u64| view.nodes.get(&NodeId(id)).map_or(0, |record| record.apply_version);
+    let of_member = |id: u64| view.nodes.records.get(&NodeId(id)).map_or(0, |record| record.apply_version);
     let lowest = membership.membership().nodes().map(|(id, _)| of_member(*id)).min().unwrap_or(0);
     let to = lowest.min(rules::newest());
     if to <= view.apply_version || raised.is_some_and(|at| at.elapsed() < RAISE_PAUSE) {

@@ -1,5 +1,5 @@
 //! This node's lease, and its look at the others': the clock, the lane and the handle around the machines of
-//! [`tandem_state::lease`].
+//! [`tandem_state::nodes::lease`].
 //!
 //! What the log says is told to the machines by apply itself, before a view is published, so that an epoch that moved on
 //! ends the lease no later than anybody can see it. Everything that may act asks a [`Lease`].
@@ -10,7 +10,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use imbl::OrdMap;
 use tandem_record::encode;
-use tandem_state::lease::{Belief, Holder, Standing, Terms, Watcher};
+use tandem_state::nodes::lease::{Belief, Holder, Standing, Terms, Watcher};
 use tandem_state::{
     Command, Incarnation, LeaseRecord, Mark, NodeEpoch, NodeId, NodeRecord, Origin, Principal, Proposal,
     State,
@@ -106,12 +106,14 @@ impl Leases {
     pub(crate) fn applied(&self, state: &State) {
         let mut machines = self.machines();
         let same = machines.seen.as_ref().is_some_and(|(version, nodes, leases)| {
-            *version == state.apply_version && nodes.ptr_eq(&state.nodes) && leases.ptr_eq(&state.leases)
+            *version == state.apply_version
+                && nodes.ptr_eq(&state.nodes.records)
+                && leases.ptr_eq(&state.nodes.leases)
         });
         if same {
             return;
         }
-        machines.seen = Some((state.apply_version, state.nodes.clone(), state.leases.clone()));
+        machines.seen = Some((state.apply_version, state.nodes.records.clone(), state.nodes.leases.clone()));
         let now_ms = boot_ms();
         machines.holder.applied(now_ms, Standing::of(state, self.node, self.incarnation));
         machines.watcher.applied(now_ms, state);
@@ -256,7 +258,7 @@ impl Node {
     /// The epoch under which this node acts, or would if it held a lease.
     pub(crate) fn epoch(&self) -> NodeEpoch {
         let held = self.lease().epoch();
-        let known = || self.shared.view.load().nodes.get(&self.id()).map(|record| record.epoch);
+        let known = || self.shared.view.load().nodes.records.get(&self.id()).map(|record| record.epoch);
         held.or_else(known).unwrap_or(self.record.epoch)
     }
 }

@@ -57,7 +57,11 @@ impl Node {
     /// Whether there is reason to look for it: not once a member stands at its address.
     fn is_missed(&self, lost: &Lost) -> bool {
         let view = self.shared.view.load();
-        !view.nodes.values().any(|record| record.id != lost.node && record.cluster_address == lost.address)
+        !view
+            .nodes
+            .records
+            .values()
+            .any(|record| record.id != lost.node && record.cluster_address == lost.address)
     }
 }
 

@@ -96,6 +96,6 @@ fn scan(node: &Node, mut seq: u64, count: u64) -> Result<u64, ArchiveError> {
     if *node.stop.borrow() {
         return Ok(seq);
     }
-    Cache::new(seq, &node.shared.view.load().node_names).store(&node.data)?;
+    Cache::new(seq, &node.shared.view.load().nodes.names).store(&node.data)?;
     Ok(seq)
 }

@@ -79,17 +79,17 @@ impl NewestSeen {
 }
 
 fn check_removed(view: &State, node: NodeId) -> Result<(), Refused> {
-    let removed = view.windows.get(&node).is_some_and(|window| window.incarnation == REMOVED);
+    let removed = view.nodes.windows.get(&node).is_some_and(|window| window.incarnation == REMOVED);
     if removed { Err(Refused::Removed(node)) } else { Ok(()) }
 }
 
 fn check(view: &State, node: NodeId, shown: Start) -> Result<(), Refused> {
     check_removed(view, node)?;
-    let seen = view.windows.get(&node).map_or(Incarnation(0), |window| window.incarnation);
+    let seen = view.nodes.windows.get(&node).map_or(Incarnation(0), |window| window.incarnation);
     if seen > shown.incarnation {
         return Err(Refused::Incarnation { node, shown: shown.incarnation, seen });
     }
-    let mark = view.leases.get(&node).map(|lease| lease.mark).unwrap_or_default();
+    let mark = view.nodes.leases.get(&node).map(|lease| lease.mark).unwrap_or_default();
     let fine = if shown.incarnation > mark.incarnation {
         shown.term >= mark.term && shown.position >= mark.position
     } else {
@@ -105,8 +105,8 @@ fn behind(node: NodeId, shown: Start, seen: (u64, u64)) -> Refused {
 
 #[cfg(test)]
 mod tests {
-    use tandem_state::lease::Terms;
-    use tandem_state::tables::Window;
+    use tandem_state::nodes::Window;
+    use tandem_state::nodes::lease::Terms;
     use tandem_state::{LeaseRecord, Mark};
 
     use super::*;
@@ -121,9 +121,9 @@ mod tests {
     /// Node 2 was seen in incarnation 3, with term 5 and position 100 durable.
     fn view() -> State {
         let mut state = State::default();
-        state.windows.insert(NODE, Window { incarnation: Incarnation(3), ..Window::default() });
+        state.nodes.windows.insert(NODE, Window { incarnation: Incarnation(3), ..Window::default() });
         let mark = Mark { incarnation: Incarnation(3), process: 3, term: 5, position: 100 };
-        state.leases.insert(NODE, LeaseRecord { mark, ..LeaseRecord::default() });
+        state.nodes.leases.insert(NODE, LeaseRecord { mark, ..LeaseRecord::default() });
         state
     }
 
@@ -150,7 +150,7 @@ mod tests {
     #[test]
     fn a_removed_node_is_told_so_whatever_it_shows() {
         let mut state = view();
-        state.windows.insert(NODE, Window { incarnation: REMOVED, ..Window::default() });
+        state.nodes.windows.insert(NODE, Window { incarnation: REMOVED, ..Window::default() });
         assert_eq!(check(&state, NODE, start(9, 9, 999)), Err(Refused::Removed(NODE)));
     }
 

@@ -113,7 +113,8 @@ impl Node {
     async fn await_version(&self, principal: &Principal, command: &Command) -> Result<(), Refusal> {
         let active = || self.shared.view.load().apply_version;
         let Some(needs) = rules::needed_by(principal, command, active()) else { return Ok(()) };
-        let is_supported = || self.shared.view.load().nodes.values().all(|node| node.apply_version >= needs);
+        let is_supported =
+            || self.shared.view.load().nodes.records.values().all(|node| node.apply_version >= needs);
         let deadline = Instant::now() + VERSION_WAIT;
         while active() < needs {
             if !is_supported() || Instant::now() >= deadline {

@@ -313,7 +313,7 @@ fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
 /// Keeps the names of the old cluster's nodes, so that the new node has them from its first request.
 fn store_names(data: &Path, state: &State, archive: &ArchiveStore) -> io::Result<()> {
     let mut known = archive.fetched_names();
-    known.extend(state.nodes.values().map(|node| (node.id, node.name.clone())));
+    known.extend(state.nodes.records.values().map(|node| (node.id, node.name.clone())));
     names::Cache::new(archive.head(Stream::Events).count, &known).store(data).map_err(io::Error::other)
 }
 
@@ -326,7 +326,7 @@ fn without_nodes(state: &State, me: NodeId) -> Batch {
         idempotency: None,
         command: Command::NodeRemoved { node: *node },
     };
-    Batch { stamp: state.time, proposals: (1..).zip(state.nodes.keys()).map(remove).collect() }
+    Batch { stamp: state.time, proposals: (1..).zip(state.nodes.records.keys()).map(remove).collect() }
 }
 
 /// A snapshot's head in which this node is all there is.

@@ -170,13 +170,14 @@ impl Rescue {
     }
 
     fn name_of(&self, id: NodeId) -> String {
-        self.state.nodes.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
+        self.state.nodes.records.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
     }
 
     /// All voters but this node: who is lost when the quorum is forced.
     fn lost(&self) -> Vec<Lost> {
         let ids = self.membership.voter_ids().map(NodeId).filter(|id| *id != self.identity.node);
-        let address = |id: NodeId| self.state.nodes.get(&id).map(|record| record.cluster_address.clone());
+        let address =
+            |id: NodeId| self.state.nodes.records.get(&id).map(|record| record.cluster_address.clone());
         ids.map(|node| Lost { node, name: self.name_of(node), address: address(node).unwrap_or_default() })
             .collect()
     }

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tandem_state::archive::{Fact, Stream};
-use tandem_state::money::Money;
+use tandem_state::billing::money::Money;
 use tandem_state::{EntryKind, State, TenantId};
 use tokio::time::Instant;
 
@@ -158,7 +158,7 @@ impl Books {
                 format!("{name} (ledger {off:+}, CDRs {:+} millionths)", sums.calls)
             })
         };
-        state.accounts.iter().filter_map(judge).collect()
+        state.billing.accounts.iter().filter_map(judge).collect()
     }
 }
 
@@ -220,7 +220,7 @@ mod tests {
     fn state(count: u64, balance: i64) -> State {
         let mut state = State::default();
         state.streams.insert(Stream::Ledger, StreamHead { count, chain: [0; 32] });
-        state.accounts.insert(ACME, Account { balance: Money(balance), ..Account::default() });
+        state.billing.accounts.insert(ACME, Account { balance: Money(balance), ..Account::default() });
         state
     }
 

@@ -93,7 +93,7 @@ impl Node {
     pub(crate) async fn checkup(&self) -> Vec<Finding> {
         let view = self.shared.view.load_full();
         let peers: Vec<NodeRecord> =
-            view.nodes.values().filter(|record| record.id != self.id()).cloned().collect();
+            view.nodes.records.values().filter(|record| record.id != self.id()).cloned().collect();
         let asked = peers.iter().map(|peer| async move { (peer, self.measure(peer.id).await) });
         let answers = futures_util::future::join_all(asked).await;
         let status = self.status().await;

@@ -53,7 +53,7 @@ impl Node {
             .map(|(id, pong, rtt_ms)| self.node_status(&view, id, voters.contains(&id), (pong, rtt_ms), led))
             .collect();
         nodes.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
-        let site = |id: &NodeId| view.nodes.get(id).map_or("", |record| &record.site);
+        let site = |id: &NodeId| view.nodes.records.get(id).map_or("", |record| &record.site);
         let is_up = |id: &NodeId| keep_up.contains(id);
         let configs = membership.membership().get_joint_config();
         let of = |config: &BTreeSet<u64>| {
@@ -81,11 +81,13 @@ impl Node {
         (pong, rtt_ms): (Option<Pong>, f64),
         led: Led,
     ) -> NodeStatus {
-        let record = if id == self.id() { Some(&self.record) } else { view.nodes.get(&id) };
+        let record = if id == self.id() { Some(&self.record) } else { view.nodes.records.get(&id) };
         let lease_ms = self.lease_ms(id, pong.as_ref());
         let state = match (lease_ms > 0, votes) {
             (_, false) if pong.is_some() => MemberState::Joining,
-            (true, _) if view.nodes.get(&id).is_some_and(|record| record.draining) => MemberState::Draining,
+            (true, _) if view.nodes.records.get(&id).is_some_and(|record| record.draining) => {
+                MemberState::Draining
+            }
             (true, _) => MemberState::Up,
             (false, _) => MemberState::Down,
         };
@@ -99,16 +101,20 @@ impl Node {
             term: pong.as_ref().map_or(0, |pong| pong.term),
             last_log: pong.as_ref().map_or(0, |pong| pong.last_log),
             applied: pong.as_ref().map_or(0, |pong| pong.applied),
-            epoch: view.nodes.get(&id).map_or(1, |record| record.epoch.0),
+            epoch: view.nodes.records.get(&id).map_or(1, |record| record.epoch.0),
             lease_ms,
-            calls: view.calls.values().filter(|call| call.owner == id).count() as u64,
+            calls: view.calls.active.values().filter(|call| call.owner == id).count() as u64,
             registrations: u64::from(view.held_by(id)),
             joining: pong
                 .as_ref()
                 .filter(|_| state == MemberState::Joining)
                 .map(|pong| pong.joining(led.last)),
             refused: pong.as_ref().and_then(|pong| pong.refused.clone()),
-            drain_reason: view.nodes.get(&id).map_or_else(String::new, |record| record.drain_reason.clone()),
+            drain_reason: view
+                .nodes
+                .records
+                .get(&id)
+                .map_or_else(String::new, |record| record.drain_reason.clone()),
             addresses: held_by(view, id, pong.as_ref(), lease_ms),
             index_rebuild_percent: pong.as_ref().and_then(|pong| pong.index_percent),
             storage: pong.as_ref().map_or(StorageState::Unknown, |pong| pong.storage),
@@ -133,7 +139,7 @@ impl Node {
         if id == self.id() {
             return self.record.name.clone();
         }
-        view.nodes.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
+        view.nodes.records.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
     }
 
     /// See `Cluster::hash`.
@@ -250,7 +256,12 @@ impl Survives {
 
 /// The service addresses that a node has: by its own account, or by the Raft log while it holds a lease.
 fn held_by(view: &State, id: NodeId, pong: Option<&Pong>, lease_ms: u64) -> Vec<std::net::IpAddr> {
-    let held = view.addresses.iter().filter(|(_, known)| known.holder == id).map(|(address, _)| *address);
+    let held = view
+        .nodes
+        .service_addresses
+        .iter()
+        .filter(|(_, known)| known.holder == id)
+        .map(|(address, _)| *address);
     held.filter(|address| pong.map_or(lease_ms > 0, |pong| !pong.missing_addresses.contains(address)))
         .collect()
 }

@@ -33,7 +33,7 @@ impl Node {
         let key = random().map_err(|_| RotateError::NoRandomness)?;
         self.keep_key(key).await.map_err(RotateError::NotKept)?;
         self.hand_out(key).await?;
-        let command = Command::UseClusterKey { from: view.cluster_key, to: id_of(&key) };
+        let command = Command::UseClusterKey { from: view.nodes.cluster_key, to: id_of(&key) };
         let committed = self.propose(principal, None, command).await?;
         committed.outcome?;
         Ok(id_of(&key))
@@ -56,7 +56,7 @@ impl Node {
 
     /// Keeps a key that another member hands over, or one of its own.
     pub(crate) async fn keep_key(&self, key: Key) -> Result<(), String> {
-        let (secrets, in_use) = (Arc::clone(&self.secrets), self.shared.view.load().cluster_key);
+        let (secrets, in_use) = (Arc::clone(&self.secrets), self.shared.view.load().nodes.cluster_key);
         let kept = tokio::task::spawn_blocking(move || secrets.keep(key, in_use)).await;
         kept.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
     }
@@ -67,7 +67,7 @@ pub(crate) async fn tend(node: Arc<Node>) {
     const LOOK: Duration = Duration::from_secs(1);
     let mut applied = node.shared.applied.subscribe();
     loop {
-        let in_use = node.shared.view.load().cluster_key;
+        let in_use = node.shared.view.load().nodes.cluster_key;
         if let Some(id) = in_use.filter(|id| !node.secrets.has(*id)) {
             fetch(&node, id).await;
         }

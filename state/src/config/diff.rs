@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::given::Given;
-use super::wanted::*;
+use super::apply_file::*;
+use super::submitted::Given;
 use super::*;
+use crate::calls::Call;
+use crate::config::named;
 use crate::ids::TenantId;
-use crate::records::Call;
-use crate::resource::named;
 use crate::tables::State;
 
 /// What a file would change.
@@ -173,7 +173,7 @@ impl Draft<'_> {
         let state = self.state;
         for ((id, name), tenant) in state.config.tenants.iter().filter(|((_, name), _)| !kept.contains(name))
         {
-            let busy = state.usage.get(id).is_some_and(|usage| usage.calls > 0);
+            let busy = state.tenants.usage.get(id).is_some_and(|usage| usage.calls > 0);
             self.remove(name, &**tenant, busy, &self.contents(*id));
         }
     }
@@ -239,7 +239,7 @@ impl Draft<'_> {
 /// Whether a call is up from or to this extension or number.
 fn has_calls(state: &State, tenant: TenantId, number: &str) -> bool {
     let tried = |call: &Call| call.attempts.values().any(|attempt| attempt.to.number == number);
-    let mut calls = state.calls.values().filter(|call| call.tenant == tenant);
+    let mut calls = state.calls.active.values().filter(|call| call.tenant == tenant);
     calls.any(|call| call.from.number == number || call.to.number == number || tried(call))
 }
 

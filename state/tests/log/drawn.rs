@@ -8,9 +8,9 @@ use proptest::collection::vec;
 use proptest::option::of;
 use proptest::prelude::*;
 use tandem_callflow::{QueueStand, RoomStand, Stand};
+use tandem_state::billing::money::{Increments, Money, Tariff};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
-use tandem_state::money::{Increments, Money, Tariff};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::*;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use tandem_record::Rules;
 use tandem_state::archive::{Archived, Fact, Stream, StreamHead};
+use tandem_state::billing::money::Money;
 use tandem_state::config::*;
-use tandem_state::money::Money;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::*;
 
@@ -73,8 +73,8 @@ proptest! {
         let log = with_accounts(log);
         let applied: Vec<Applied> =
             log.iter().zip(1..).map(|(entry, position)| state.apply_unchecked(position, entry)).collect();
-        prop_assert!(state.accounts.len() >= 2, "{:?}", applied[0].outcomes);
-        for (tenant, account) in &state.accounts {
+        prop_assert!(state.billing.accounts.len() >= 2, "{:?}", applied[0].outcomes);
+        for (tenant, account) in &state.billing.accounts {
             let (mut balance, mut entries, mut calls, mut costs) = (0, 0, 0, 0);
             for archived in applied.iter().flat_map(|entry| &entry.archive) {
                 match &archived.record.fact {
@@ -110,8 +110,8 @@ proptest! {
         }
         for (entry, position) in log.iter().zip(1..) {
             state.apply_unchecked(position, entry);
-            for (tenant, account) in &state.accounts {
-                let reserved = state.usage.get(tenant).map_or(0, |usage| usage.reserved.0);
+            for (tenant, account) in &state.billing.accounts {
+                let reserved = state.tenants.usage.get(tenant).map_or(0, |usage| usage.reserved.0);
                 prop_assert!(account.day.spent.0 + reserved <= DAILY.0);
             }
         }
@@ -137,8 +137,8 @@ proptest! {
                 );
                 prop_assert!(first == again || gone, "{:?} then {:?}", first, again);
             }
-            prop_assert_eq!((&state.calls, &state.bindings), (&before.calls, &before.bindings));
-            prop_assert_eq!((&state.tenants, &state.config), (&before.tenants, &before.config));
+            prop_assert_eq!((&state.calls.active, &state.registrations.bindings), (&before.calls.active, &before.registrations.bindings));
+            prop_assert_eq!((&state.tenants.by_name, &state.config), (&before.tenants.by_name, &before.config));
         }
     }
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use tandem_callflow::{Joins, Observed, QueueStand, RoomStand, SuperviseStand};
+use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
-use tandem_state::money::Money;
 use tandem_state::*;
 
 /// Node `id` of its first process asks for something.
@@ -224,7 +224,7 @@ fn salvaged() -> Cdr {
         end: ClusterTime(900),
         duration_s: 1,
         billed_s: 1,
-        cost: Some(tandem_state::money::Money(-5)),
+        cost: Some(tandem_state::billing::money::Money(-5)),
         currency: "GBP".into(),
         cause: Cause::NormalClearing,
         trunk: "carrier-a".into(),

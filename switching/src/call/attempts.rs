@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use tandem_state::{Attempt, AttemptEnd, Cause, ClusterTime, LegDirection, LegId, Party};
 
 use super::Call;
+use super::flow::UNNUMBERED;
 use super::leg::{Leg, Stage};
-use super::program::UNNUMBERED;
 use crate::machine::Now;
 use crate::refusal;
 

@@ -5,8 +5,8 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, Command, LegId, NodeEpoch, Quality, Refusal, RefusedCall, Reply};
 
+use super::failover::retarget::Refresh;
 use super::leg::Stage;
-use super::refresh::Refresh;
 use super::{Call, Chore, Creation, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
@@ -156,7 +156,7 @@ impl Call {
     pub(super) fn cancel(&mut self, id: LegId, cause: Cause) {
         let Some(leg) = self.leg(id) else { return };
         let Stage::Inviting { invite, .. } = &leg.stage else { return };
-        let Some(message) = super::wire::cancel(invite, cause) else { return };
+        let Some(message) = super::signalling::messages::cancel(invite, cause) else { return };
         leg.stage = Stage::Cancelling { cause };
         let flow = leg.flow.clone();
         self.put(Output::Request { message, flow });
@@ -166,7 +166,7 @@ impl Call {
     pub(super) fn bye(&mut self, id: LegId, cause: Cause) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg(id) else { return };
-        let reason = super::wire::reason(cause);
+        let reason = super::signalling::messages::reason(cause);
         let message = leg.request(&Method::Bye, None, Some(&reason), &product);
         let flow = leg.flow.clone();
         leg.parting = (leg.line.is_some() && message.is_some()).then_some(cause);

@@ -10,15 +10,15 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, Flow, LegDirection, LegId, Party};
 
-use super::asked::Asked;
-use super::challenge::Challenge;
-use super::given_up::GivenUp;
-use super::refresh::{Refresh, Way};
-use super::session::Session;
-use super::vanished::Question;
-use super::wire::name_addr;
+use super::failover::retarget::{Refresh, Way};
+use super::features::confirmation::Asked;
+use super::media::timeout::Question;
+use super::signalling::abandoned_invite::GivenUp;
+use super::signalling::challenge::Challenge;
+use super::signalling::messages::name_addr;
+use super::signalling::session_timer::Session;
 use crate::routing::Target;
-use crate::trunks::Line;
+use crate::routing::trunks::Line;
 
 /// One leg of a call.
 #[derive(Debug, Clone)]
@@ -51,9 +51,9 @@ pub struct Leg {
     /// What it is told now is no more than a wish.
     pub(super) may_refuse: bool,
     /// How far the leg's media has moved to this node after a takeover.
-    pub(super) media_move: super::refresh::MediaMove,
+    pub(super) media_move: super::failover::retarget::MediaMove,
     /// Its next re-INVITE changes between sound and T.38.
-    pub(super) switchover: Option<Box<super::fax::Switchover>>,
+    pub(super) switchover: Option<Box<super::features::fax::Switchover>>,
     /// How often in a row its phone said nothing at all to being told.
     pub(super) unheard: u32,
     pub(super) dialog: Dialog,
@@ -78,7 +78,7 @@ pub struct Leg {
     pub(super) replaces: Option<String>,
     pub(super) asked: Asked,
     /// Keys that may become a code.
-    pub(super) keyed: super::transfer::Keyed,
+    pub(super) keyed: super::features::transfer::Keyed,
     /// It has so many channels: it rings when the log has found one.
     pub(super) is_counted: bool,
     /// It is asked to answer by itself.
@@ -88,7 +88,7 @@ pub struct Leg {
     /// It is offered the switch's own codecs, and not the other side's.
     pub(super) is_offered_ours: bool,
     /// What it was told before the answer, if it wants to acknowledge that.
-    pub(super) told: Option<super::provisional::Told>,
+    pub(super) told: Option<super::signalling::prack::Told>,
     /// `RSeq` that was acknowledged last, by the tag of each fork.
     pub(super) heard: Vec<(String, u32)>,
     pub(super) session: Option<Session>,
@@ -134,11 +134,11 @@ pub(super) struct LegMedia {
     pub(super) session_id: u64,
     pub(super) version: u64,
     pub(super) codec: String,
-    pub(super) lines: Vec<super::lines::Beside>,
+    pub(super) lines: Vec<super::media::extra_streams::Beside>,
     /// By which we encrypt what goes there, if it is.
     pub(super) key: Option<MasterKey>,
     /// Our side of what a browser wants beside that.
-    pub(super) browser: Option<Box<super::browser::Browser>>,
+    pub(super) browser: Option<Box<super::media::webrtc::Browser>>,
 }
 
 /// A 2xx to INVITE is sent again until its ACK comes (RFC 3261 section 13.3.1.4).

@@ -1,5 +1,9 @@
 //! Descriptions and plans: what each side is told, and who hears whom.
 
+pub(super) mod extra_streams;
+pub(super) mod timeout;
+pub(super) mod webrtc;
+
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
@@ -13,13 +17,14 @@ use tandem_sip::sdp::{Direction, Media, Sdp, own};
 use tandem_state::LegDirection;
 
 use super::leg::{Hold, Leg, LegMedia, Stage};
-use super::{Call, Chore, Phase, wire};
+use super::signalling::messages;
+use super::{Call, Chore, Phase};
 use crate::machine::Now;
-use crate::trunks::Line;
+use crate::routing::trunks::Line;
 
 /// An INVITE without a description, or with one that has sound in plain RTP or a fax, can be relayed.
 pub fn is_relayable(invite: &Message) -> bool {
-    match wire::description(invite) {
+    match messages::description(invite) {
         Some(text) => Sdp::parse(&text).is_ok_and(|sdp| relay::main_line(&sdp).is_some()),
         None => invite.body().is_empty(),
     }

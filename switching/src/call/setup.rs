@@ -13,17 +13,18 @@ use tandem_state::{
     NodeEpoch, NodeId, Party, StepKind, TenantId,
 };
 
+use super::failover::retarget::Way;
+use super::flow::position::Place;
+use super::flow::{Running, UNNUMBERED};
 use super::leg::{Hold, Leg, LegMedia, Stage};
-use super::place::Place;
-use super::program::{Running, UNNUMBERED};
-use super::refresh::Way;
-use super::{Call, Creation, Output, Phase, Settings, Telling, wire};
-use crate::identity::{self, Identity};
-use crate::known::Known;
+use super::signalling::messages;
+use super::{Call, Creation, Output, Phase, Settings, Telling};
+use crate::context::Known;
+use crate::endpoint::nat::way_of_requests;
 use crate::machine::Now;
 use crate::routing::Target;
-use crate::sender::way_of_requests;
-use crate::trunks::Line;
+use crate::routing::caller_id::{self, Identity};
+use crate::routing::trunks::Line;
 
 /// CSeq numbers of one ownership of a call.
 pub(super) const CSEQ_BLOCK: u32 = 65_536;
@@ -172,7 +173,7 @@ impl Call {
             caller.party.number.clear();
         }
         caller.session_by_request(now, &setup.invite);
-        let shown = identity::of_caller(&setup.from, &setup.domain, &setup.invite);
+        let shown = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
         let callees = setup.targets.iter().map(|target| callee_leg(&shown, &setup.domain, &setup.to, target));
         let callees = callees.collect();
         let max_forwards = setup.invite.max_forwards().unwrap_or(70).saturating_sub(1).min(70);
@@ -259,7 +260,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     let sent_by = setup.sent_by.clone();
     let mut leg = leg(setup.leg, LegDirection::In, setup.from.clone(), flow, sent_by, dialog, media);
     leg.line = setup.line.clone();
-    leg.media.remote = wire::description(&setup.invite);
+    leg.media.remote = messages::description(&setup.invite);
     leg.keep_codecs_of_line();
     leg.encrypt_like_them(&setup.settings.secret);
     leg.meet_browser(&setup.settings);
@@ -275,8 +276,8 @@ pub(super) fn callee_leg(shown: &Identity, domain: &str, to: &Party, target: &Se
     let called = format!("sip:{}@{domain}", to.number);
     let dialog = Dialog {
         call_id: format!("{}@{domain}", target.leg),
-        local: wire::name_addr(&shown.name, &shown.uri, Some(target.leg)),
-        remote: wire::name_addr("", &called, None),
+        local: messages::name_addr(&shown.name, &shown.uri, Some(target.leg)),
+        remote: messages::name_addr("", &called, None),
         route_set: target.target.path.clone(),
         remote_target: target.target.contact.clone(),
         local_cseq: CSEQ_BLOCK,

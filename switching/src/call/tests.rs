@@ -1,10 +1,10 @@
 //! Calls with phones around them.
 
-mod bench;
 mod events;
-mod flows;
-mod outside;
+mod harness;
 mod phone;
 mod random;
 mod record;
 mod show;
+mod transcripts;
+mod trunks;

@@ -8,13 +8,13 @@ use tandem_sip::transaction::{self, Peer as _, ServerKey};
 use tandem_state::{Flow, LegId, NodeId};
 
 use super::{Abandoned, Endpoint, FlowPeer, Output};
-use crate::authority::{may_be_said_without, owner_of};
 use crate::call;
-use crate::codes;
-use crate::count::Count;
-use crate::dialog::{DialogId, Event};
-use crate::joined;
-use crate::known::Known;
+use crate::context::Known;
+use crate::endpoint::dialog::{DialogId, Event};
+use crate::failover::authority::{may_be_said_without, owner_of};
+use crate::features::linked_calls;
+use crate::metric::Count;
+use crate::routing::feature_codes;
 
 /// Who takes a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,8 +117,8 @@ impl Endpoint {
         }
         let has_leg = |leg: &LegId| known.around.has_dialog((*leg).into());
         match call::begun_by(known.view, message) {
-            None => match codes::wanted_by(known.view, message)
-                .or_else(|| Some(joined::replaced(known.view, message)?.0))
+            None => match feature_codes::wanted_by(known.view, message)
+                .or_else(|| Some(linked_calls::replaced(known.view, message)?.0))
             {
                 Some(call) if call.owner != known.node() => Taker::At(call.owner),
                 _ => Taker::Here,

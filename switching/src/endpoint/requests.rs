@@ -7,11 +7,11 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::{Flow, Transport};
 
 use super::{Endpoint, Output, Request};
-use crate::answer::Answer;
-use crate::count::Count;
-use crate::dialog::{DialogId, Event};
-use crate::known::Known;
-use crate::reception;
+use crate::context::Known;
+use crate::endpoint::dialog::{DialogId, Event};
+use crate::metric::Count;
+use crate::requests;
+use crate::requests::response::Answer;
 
 /// BYEs that are kept for the owners of their calls, of one time without a lease.
 const BYES_MAX: usize = 4_000;
@@ -34,7 +34,7 @@ impl Endpoint {
     /// A request that made a server transaction.
     pub(super) fn new_request(&mut self, known: &Known<'_>, key: ServerKey, message: Message, flow: Flow) {
         let is_alone = || DialogId::named_by(&message).map(DialogId::is_alone);
-        if !known.lease.holds && !is_alone().unwrap_or_else(|| reception::wants_help(known, &message)) {
+        if !known.lease.holds && !is_alone().unwrap_or_else(|| requests::wants_help(known, &message)) {
             return self.fenced(known, &key, message, flow);
         }
         // The method is looked at first (RFC 3261 section 8.2.1), then the dialog.
@@ -43,7 +43,7 @@ impl Endpoint {
                 known,
                 &key,
                 &message,
-                &Answer::of(501).with(Header::Allow, reception::allow()).forgotten(),
+                &Answer::of(501).with(Header::Allow, requests::allow()).forgotten(),
             );
         }
         // Dialogs of subscriptions have no machine: the log has all that is to be known of them.

@@ -1,7 +1,7 @@
 use super::*;
-use crate::answer::Answer;
+use crate::context::Lease;
 use crate::fixture::{self, Node, flow};
-use crate::known::Lease;
+use crate::requests::response::Answer;
 use tandem_state::{CallEpoch, CallId, LegId, State};
 
 const LEG: LegId = LegId((1 << 64) | 0xb0);

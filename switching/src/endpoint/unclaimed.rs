@@ -13,10 +13,10 @@ use tandem_state::{Flow, TenantId};
 
 use super::{Endpoint, Output};
 use crate::call;
-use crate::dialog::DialogId;
-use crate::known::Known;
+use crate::context::Known;
+use crate::endpoint::dialog::DialogId;
+use crate::endpoint::transport::in_sip;
 use crate::routing;
-use crate::transport::in_sip;
 
 /// Whether somebody may have been rung there: a phone of the extension that answers, or a carrier. Nobody else is sent anything.
 fn may_ring(known: &Known<'_>, host: IpAddr, answer: &Message) -> bool {

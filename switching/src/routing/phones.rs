@@ -8,9 +8,9 @@ use tandem_state::{Binding, BindingKey, Flow, State, TenantId};
 
 use super::{Here, TARGETS_MAX, Target};
 use crate::call::Way;
-use crate::joined;
-use crate::known::Known;
-use crate::pbx;
+use crate::context::Known;
+use crate::features::linked_calls;
+use crate::routing::pbx;
 
 /// The phones of an extension: highest `q` first, and of two as good the one registered later. The flows of one instance
 /// are one phone. A PBX is told by which number it was called.
@@ -85,7 +85,7 @@ fn target(state: &State, here: &Here, binding: &Binding) -> Option<Target> {
 pub(crate) fn instead(here: &Here, lost: &Flow) -> Option<Flow> {
     let reaches = |local: &&SocketAddr| local.is_ipv4() == lost.remote.is_ipv4();
     let local = *here.udp.iter().find(reaches).filter(|_| !lost.is_connection())?;
-    let remote = if joined::is_to_itself(lost) { joined::heard_at(local) } else { lost.remote };
+    let remote = if linked_calls::is_to_itself(lost) { linked_calls::heard_at(local) } else { lost.remote };
     Some(Flow { node: here.node, local, remote, ..lost.clone() })
 }
 
@@ -134,7 +134,7 @@ pub fn ways(state: &State, here: &Here, tenant: TenantId, phone: &Phone<'_>) -> 
 
 /// Its far end knows a service address.
 fn outlives_its_node(state: &State, flow: &Flow) -> bool {
-    !flow.is_connection() && state.addresses.contains_key(&flow.local.ip())
+    !flow.is_connection() && state.nodes.service_addresses.contains_key(&flow.local.ip())
 }
 
 /// `host:port` under which the far end of `flow` knows its node.
@@ -142,10 +142,10 @@ pub fn sent_by(state: &State, flow: &Flow) -> String {
     let port = flow.local.port();
     // A peer of the node's own address is not sent to its service address, which may be gone without a quorum.
     let is_bypassed = |host: &str| {
-        let is_service = |address| state.addresses.contains_key(&address);
+        let is_service = |address| state.nodes.service_addresses.contains_key(&address);
         !flow.is_connection() && !is_service(flow.local.ip()) && host.parse().is_ok_and(is_service)
     };
-    match state.nodes.get(&flow.node) {
+    match state.nodes.records.get(&flow.node) {
         Some(node) if !node.sip_advertise.is_empty() && !is_bypassed(&node.sip_advertise) => {
             host_port(&node.sip_advertise, port)
         }
@@ -209,7 +209,7 @@ mod tests {
         let mut state = fixture::state();
         bind(&mut state, BindingKey::Contact("sip:b@192.0.2.2".into()), "sip:b@192.0.2.2", fixture::flow(0));
         bind(&mut state, flow_of(1), "sip:a@192.0.2.1", fixture::flow(1));
-        state.leases = Default::default();
+        state.nodes.leases = Default::default();
         let targets = registered(&state, &here(), TenantId(1), "101");
         let expected = Flow { node: NodeId(9), local: here().udp[0], ..fixture::flow(0) };
         assert_eq!(contacts(&targets), ["sip:b@192.0.2.2"], "no lease stands");
@@ -248,7 +248,7 @@ mod tests {
         let phone = Phone { number: "101", contact: "sip:a@10.0.0.1", flow: &flow, trunk: "" };
         let here = Here { node: NodeId(1), ..here() };
         assert_ne!(ways(&state, &here, TenantId(1), &phone)[0].flow, flow, "node 2 is lost");
-        state.addresses.insert(flow.local.ip(), address);
+        state.nodes.service_addresses.insert(flow.local.ip(), address);
         assert_eq!(ways(&state, &here, TenantId(1), &phone)[0].flow, flow);
     }
 }

@@ -1,6 +1,6 @@
 //! What must hold.
 
-use tandem_state::lease::Belief;
+use tandem_state::nodes::lease::Belief;
 use tandem_state::{NodeEpoch, NodeId, State};
 
 use super::{Work, World};
@@ -51,5 +51,5 @@ impl<W: Work> World<W> {
 }
 
 fn epoch_of(state: &State, node: NodeId) -> NodeEpoch {
-    state.nodes.get(&node).map_or(NodeEpoch(0), |record| record.epoch)
+    state.nodes.records.get(&node).map_or(NodeEpoch(0), |record| record.epoch)
 }

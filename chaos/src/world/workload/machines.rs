@@ -91,7 +91,7 @@ impl Workload for Machines {
     }
 
     fn rest(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
-        self.left.insert(view.node, (view.state.calls.len(), view.state.bindings.len()));
+        self.left.insert(view.node, (view.state.calls.active.len(), view.state.registrations.bindings.len()));
         self.run(view, random)
     }
 
@@ -180,7 +180,8 @@ impl Machines {
 
 /// Calls that came from a lost node end here: how one goes on is played by [`crate::moves`].
 fn give_up(process: &mut Process, view: View<'_>) -> Vec<Command> {
-    let mine = view.state.calls.values().filter(|call| call.owner == view.node && call.epoch > CallEpoch(1));
+    let mine =
+        view.state.calls.active.values().filter(|call| call.owner == view.node && call.epoch > CallEpoch(1));
     let given_up = mine.filter(|call| process.given_up.insert((call.id, call.epoch)));
     let end =
         |call: &Call| Command::EndCall { call: call.id, epoch: call.epoch, change: CallChange::default() };

@@ -15,7 +15,8 @@ pub(crate) fn no_two_brains(world: &World) -> Checked {
         let others = world.machines.iter().filter(|other| other.id != machine.id);
         for other in others {
             let known = other.cluster().map(|other| other.view());
-            let beyond = known.and_then(|view| view.nodes.get(&node.node_id()).map(|record| record.epoch));
+            let beyond =
+                known.and_then(|view| view.nodes.records.get(&node.node_id()).map(|record| record.epoch));
             if beyond.is_some_and(|beyond| beyond > epoch) {
                 let (us, machine, other) = (world.network.now_us(), machine.id.0, other.id.0);
                 return Err(format!(

@@ -33,6 +33,7 @@ pub(crate) fn applied_once(record: &Record, archived: &Archived, state: &State) 
     if let Some(lost) = kept.ended.iter().find(|call| !written.contains_key(*call)) {
         return Err(format!("the end of {lost:?} was acknowledged and it has no CDR"));
     }
-    let gone = made.keys().find(|call| !written.contains_key(*call) && !state.calls.contains_key(*call));
+    let gone =
+        made.keys().find(|call| !written.contains_key(*call) && !state.calls.active.contains_key(*call));
     gone.map_or(Ok(()), |call| Err(format!("{call:?} is neither up nor has it a CDR")))
 }

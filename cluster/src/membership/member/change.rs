@@ -53,7 +53,7 @@ impl Node {
     /// How a node is that may vote, or why it can't yet: a voter that can't follow only raises the majority that the others must make.
     async fn may_vote(&self, node: NodeId) -> Result<Pong, String> {
         // One whose name is another's was refused, and never votes.
-        if !self.shared.view.load().nodes.contains_key(&node) {
+        if !self.shared.view.load().nodes.records.contains_key(&node) {
             return Err("the cluster does not know it by a name: its log says why".into());
         }
         let last = self.metrics().last_log_index.unwrap_or(0);
@@ -74,7 +74,7 @@ impl Node {
             return refused("this node leads: hand leadership to another one first");
         }
         let is_member = self.is_member(node);
-        if !is_member && !self.shared.view.load().nodes.contains_key(&node) {
+        if !is_member && !self.shared.view.load().nodes.records.contains_key(&node) {
             return Err(MemberAnswer::NoNode);
         }
         self.must_be_down(node).await?;
@@ -112,7 +112,8 @@ impl Node {
             if self.ping(node).await.is_some() {
                 return refused("it still runs: stop it first").map(drop);
             }
-            let lease_stands = || self.shared.view.load().leases.get(&node).is_some_and(|lease| lease.stands);
+            let lease_stands =
+                || self.shared.view.load().nodes.leases.get(&node).is_some_and(|lease| lease.stands);
             if !lease_stands() {
                 return Ok(());
             }
@@ -171,7 +172,7 @@ impl Node {
         let membership = self.metrics().membership_config;
         let membership = membership.membership();
         let view = self.shared.view.load_full();
-        let left = view.nodes.keys().find(|id| membership.get_node(&id.0).is_none());
+        let left = view.nodes.records.keys().find(|id| membership.get_node(&id.0).is_none());
         if let Some(left) = left {
             tracing::info!(node = %left, "a removed node's calls and bindings are ended");
             let note = Command::NodeRemoved { node: *left };

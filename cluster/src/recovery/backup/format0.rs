@@ -102,7 +102,10 @@ mod tests {
             let bytes = std::fs::read(format!("{folder}/format-0-snapshot-{layout}.bin")).unwrap();
             let converted = snapshot::decode(&bytes).unwrap().encode_snapshot();
             let state = State::decode_snapshot(&converted, tandem_record::Rules(1)).unwrap();
-            assert!(!state.config.extensions.is_empty() && !state.nodes.is_empty(), "layout {layout}");
+            assert!(
+                !state.config.extensions.is_empty() && !state.nodes.records.is_empty(),
+                "layout {layout}"
+            );
         }
     }
 

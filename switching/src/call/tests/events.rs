@@ -5,10 +5,10 @@ use tandem_media::plan::EndId;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{CallEpoch, LegDirection, LegId, NodeEpoch, NodeId, Party};
 
-use super::bench::{Bench, first, recorded, way};
-use super::outside::paid_line;
+use super::harness::{Bench, first, recorded, way};
 use super::phone::Words;
 use super::record::Record;
+use super::trunks::paid_line;
 use crate::call::{Call, Input, Interrupted, Joiner, Sought, TakenLeg, Takeover};
 
 impl Bench {

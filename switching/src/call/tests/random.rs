@@ -6,7 +6,7 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{CallId, Cause, Command, Quality, Refusal, Reply};
 
-use super::bench::{Bench, owned};
+use super::harness::{Bench, owned};
 use super::phone::Words;
 use crate::call::{Chore, Input, Output, Proposal};
 use crate::machine::Machine;

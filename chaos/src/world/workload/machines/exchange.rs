@@ -7,7 +7,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::*;
 use tandem_switching::call::{Call, Chore, EndId, Input, Output, Settings, Setup, SetupTarget};
-use tandem_switching::dialog::DialogId;
+use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::routing::Route;
 use tandem_switching::{Machine, Now};
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use tandem_sip::message::Message;
 use tandem_state::*;
-use tandem_switching::admission::User;
+use tandem_switching::registrar::registration::{BindingId, Input, Output, Reach};
 use tandem_switching::registrar::{Bounds, Change, Plan, Source, plan};
-use tandem_switching::registration::{BindingId, Input, Output, Reach};
+use tandem_switching::requests::authentication::User;
 use tandem_switching::{Machine, Now, Registration};
 
 use super::EXTENSIONS;
@@ -97,7 +97,7 @@ impl Registrations {
         if std::mem::replace(&mut self.follows, true) {
             return;
         }
-        for binding in view.state.bindings.values() {
+        for binding in view.state.registrations.bindings.values() {
             self.holds(view, now, binding);
         }
     }
@@ -111,7 +111,7 @@ impl Registrations {
             EventKind::RegistrationRemoved(binding, _) => {
                 let id = id_of(&binding.spec);
                 let row = (id.tenant, id.number.clone(), id.key.clone());
-                if !view.state.bindings.contains_key(&row) {
+                if !view.state.registrations.bindings.contains_key(&row) {
                     self.gone(now, &id);
                 }
             }

@@ -1,9 +1,9 @@
 //! The field and variant order of format 0, for the types that still exist. These lists are frozen.
 
 use tandem_state::archive::{ArchiveRecord, AuditRecord, Fact, Stream, StreamHead};
+use tandem_state::billing::money::Money;
 use tandem_state::config::{DialRules, Digests, Extension, Limits, NumberTarget, Tenant};
 use tandem_state::event::{CallFacts, Move};
-use tandem_state::money::Money;
 use tandem_state::*;
 
 use super::postcard::{Decode, Input, Malformed};

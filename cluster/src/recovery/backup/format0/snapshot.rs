@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use tandem_state::config::{Extension, Number, NumberTarget, Tenant, Token};
-use tandem_state::tables::{BindingRow, KeptReply};
+use tandem_state::nodes::KeptReply;
+use tandem_state::registrations::BindingRow;
 use tandem_state::*;
 
 use super::postcard::{Decode, Input, Malformed};
@@ -28,15 +29,15 @@ pub(super) fn decode(snapshot: &[u8]) -> Result<State, Malformed> {
     // State machine versions of format 0 are unrelated to the later ones.
     from.skip::<u16>()?;
     (state.position, state.time) = from.read()?;
-    state.nodes = from.read::<Vec<(NodeId, NodeRecord)>>()?.into_iter().collect();
-    state.leases = state.nodes.keys().map(|node| (*node, LeaseRecord::default())).collect();
+    state.nodes.records = from.read::<Vec<(NodeId, NodeRecord)>>()?.into_iter().collect();
+    state.nodes.leases = state.nodes.records.keys().map(|node| (*node, LeaseRecord::default())).collect();
     read_configuration(&mut from, &mut state)?;
-    state.bindings = from.read::<Vec<(BindingRow, Binding)>>()?.into_iter().collect();
-    state.calls = from.read::<Vec<(CallId, Call)>>()?.into_iter().collect();
+    state.registrations.bindings = from.read::<Vec<(BindingRow, Binding)>>()?.into_iter().collect();
+    state.calls.active = from.read::<Vec<(CallId, Call)>>()?.into_iter().collect();
     from.skip::<Vec<(LegId, SkippedLeg)>>()?;
     read_replies(&mut from, &mut state)?;
     state.streams = from.read::<Vec<(archive::Stream, archive::StreamHead)>>()?.into_iter().collect();
-    state.cluster_key = read_appended_tables(&mut from, layout)?;
+    state.nodes.cluster_key = read_appended_tables(&mut from, layout)?;
     from.finish(state)
 }
 
@@ -51,7 +52,7 @@ fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Mal
     for (id, tenant) in from.read::<Vec<(TenantId, Tenant)>>()? {
         config.tenants.insert((id, tenant.name.clone()), Arc::new(tenant));
     }
-    state.last_tenant = from.read()?;
+    state.tenants.last_id = from.read()?;
     for (row, extension) in from.read::<Vec<((TenantId, String), Extension)>>()? {
         config.extensions.insert(row, Arc::new(extension));
     }
@@ -67,7 +68,7 @@ fn read_replies(from: &mut Input<'_>, state: &mut State) -> Result<(), Malformed
     for _ in 0..from.read::<usize>()? {
         let (key, body_hash, Success(reply), expires) = from.read()?;
         if let Some(reply) = reply {
-            state.idempotency.insert(key, KeptReply { body_hash, outcome: Ok(reply), expires });
+            state.nodes.idempotency.insert(key, KeptReply { body_hash, outcome: Ok(reply), expires });
         }
     }
     Ok(())

@@ -1,0 +1,386 @@
+//! What callers say to a voicemail, and calls that are recorded, until they are in the state. Each second of it is kept on this node's disk and on those of the other full
+//! nodes as it comes: what was said outlives the node that heard it.
+
+use std::collections::{BTreeMap, HashMap};
+use std::fs::{self, OpenOptions};
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use tandem_media::g711::Law;
+use tandem_media::plan::MediaPlan;
+use tandem_media::sound::{self, SECONDS_MAX};
+use tandem_state::config::Taken;
+use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
+use tandem_switching::call::NAME;
+use tandem_switching::features::recording;
+use tokio::sync::oneshot;
+
+use crate::peers::messages::{Piece, Tell, decode, encode};
+use crate::shared::Shared;
+
+/// See the module.
+pub(crate) struct Recordings {
+    jobs: SyncSender<Job>,
+    /// Of calls that this node has, by their names in media plans.
+    open: Mutex<HashMap<u128, Open>>,
+    /// What callers are called, as they said it: for as long as their calls are here.
+    names: Mutex<HashMap<u128, Vec<u8>>>,
+    /// What is on the disk.
+    files: Mutex<BTreeMap<String, OnDisk>>,
+}
+
+/// A recording that goes on.
+struct Open {
+    tenant: TenantId,
+    epoch: CallEpoch,
+    taken: Taken,
+    pieces: u32,
+    /// The call says that all was said.
+    is_over: bool,
+}
+
+struct OnDisk {
+    /// When it was written or looked at last.
+    touched: Instant,
+    /// Nothing more is to come.
+    is_over: bool,
+    /// How often it was looked at in vain.
+    looks: u32,
+}
+
+/// What the disk is to do, in this order.
+enum Job {
+    Write(String, Vec<u8>),
+    Read(String, oneshot::Sender<io::Result<Vec<Piece>>>),
+    Remove(String),
+}
+
+/// Jobs that wait for the disk.
+const JOBS_MAX: usize = 4_096;
+/// The last piece follows the end of a recording within this time.
+const LAST_PIECE: Duration = Duration::from_secs(2);
+/// Between two looks for recordings that nobody goes on with.
+const LOOK: Duration = Duration::from_secs(2);
+/// A recording that grew within this time is not looked at.
+const QUIET: Duration = Duration::from_secs(6);
+/// One with holes is looked at so often before it becomes a message all the same.
+const LOOKS: u32 = 10;
+
+impl Recordings {
+    pub(crate) fn open(directory: PathBuf) -> io::Result<Recordings> {
+        fs::create_dir_all(&directory)?;
+        let mut files = BTreeMap::new();
+        for entry in fs::read_dir(&directory)? {
+            let on_disk = OnDisk { touched: Instant::now(), is_over: false, looks: 0 };
+            files.insert(entry?.file_name().to_string_lossy().into_owned(), on_disk);
+        }
+        let (jobs, given) = sync_channel(JOBS_MAX);
+        std::thread::Builder::new().name("recordings".into()).spawn(move || work(&directory, &given))?;
+        Ok(Recordings { jobs, open: Mutex::default(), names: Mutex::default(), files: Mutex::new(files) })
+    }
+
+    /// The next pieces of this name are of that.
+    pub(crate) fn begin(&self, recording: u128, tenant: TenantId, epoch: CallEpoch, taken: Taken) {
+        let open = Open { tenant, epoch, taken, pieces: 0, is_over: false };
+        lock(&self.open).insert(recording, open);
+    }
+
+    /// The next pieces of this name are what a caller is called.
+    pub(crate) fn begin_name(&self, recording: u128) {
+        lock(&self.names).insert(recording, Vec::new());
+    }
+
+    pub(crate) fn forget_name(&self, recording: u128) {
+        lock(&self.names).remove(&recording);
+    }
+
+    /// Puts a caller's name into a plan that names it.
+    pub(crate) fn put_name_into(&self, plan: &mut MediaPlan, recording: u128) {
+        let mut names = plan.sounds_mut().filter(|sound| sound.name == NAME).peekable();
+        if names.peek().is_none() {
+            return;
+        }
+        let said = lock(&self.names).get(&recording).cloned().unwrap_or_default();
+        let samples: Arc<[i16]> = said.iter().map(|octet| Law::Mu.decode(*octet)).collect();
+        names.for_each(|name| name.samples = Some(Arc::clone(&samples)));
+    }
+
+    /// Takes a piece from the media session.
+    pub(crate) fn heard(&self, shared: &Arc<Shared>, recording: u128, sound: Vec<u8>, is_last: bool) {
+        if let Some(name) = lock(&self.names).get_mut(&recording) {
+            return name.extend(sound);
+        }
+        let mut all = lock(&self.open);
+        let Some(open) = all.get_mut(&recording) else { return };
+        let (tenant, taken, epoch, number) = (open.tenant, open.taken.clone(), open.epoch, open.pieces);
+        open.pieces += 1;
+        // Else another node goes on with it.
+        let is_whole = is_last && open.is_over;
+        if is_last {
+            all.remove(&recording);
+        }
+        drop(all);
+        let piece = Piece { tenant, taken, epoch, number, sound };
+        let name = name_of(&piece);
+        if !piece.sound.is_empty() {
+            let tell = encode(&Tell::Recorded(piece.clone()));
+            keepers(shared).for_each(|node| drop(shared.cluster.tell_peer(node, tell.clone())));
+            self.write(shared, &piece);
+        }
+        if is_whole {
+            self.finish(shared, name);
+        }
+    }
+
+    /// The call says that all of it was said.
+    pub(crate) fn over(&self, shared: &Arc<Shared>, recording: u128) {
+        if let Some(open) = lock(&self.open).get_mut(&recording) {
+            open.is_over = true;
+        }
+        // Its media session may have ended before it could say the last of it.
+        let shared = Arc::clone(shared);
+        tokio::spawn(async move {
+            tokio::time::sleep(LAST_PIECE).await;
+            if lock(&shared.recordings.open).contains_key(&recording) {
+                shared.recordings.heard(&shared, recording, Vec::new(), true);
+            }
+        });
+    }
+
+    /// Keeps a piece on this node's disk.
+    pub(crate) fn write(&self, shared: &Shared, piece: &Piece) {
+        let name = name_of(piece);
+        if !shared.cluster.has_room() {
+            metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
+            return tracing::error!(
+                recording = name,
+                "a second of a recording is lost here: the disk is full"
+            );
+        }
+        let bytes = encode(piece);
+        let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes();
+        if self.jobs.try_send(Job::Write(name.clone(), [&length[..], &bytes].concat())).is_err() {
+            metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
+            return tracing::error!(
+                recording = name,
+                "a second of a recording is lost: the disk is too slow"
+            );
+        }
+        let fresh = OnDisk { touched: Instant::now(), is_over: false, looks: 0 };
+        lock(&self.files).entry(name).or_insert(fresh).touched = Instant::now();
+    }
+
+    /// The message is in the state.
+    pub(crate) fn forget(&self, name: &str) {
+        if lock(&self.files).remove(name).is_some()
+            && self.jobs.try_send(Job::Remove(name.to_owned())).is_err()
+        {
+            tracing::warn!(recording = name, "a recording that became a message is not removed yet");
+        }
+    }
+
+    /// Makes it a message now.
+    fn finish(&self, shared: &Arc<Shared>, name: String) {
+        match lock(&self.files).get_mut(&name) {
+            Some(on_disk) => on_disk.is_over = true,
+            None => return,
+        }
+        let shared = Arc::clone(shared);
+        tokio::spawn(async move { shared.recordings.keep(&shared, &name, true).await });
+    }
+
+    /// Those that nobody has written for a while, each with whether nothing more is to come.
+    fn quiet(&self) -> Vec<(String, bool)> {
+        let mut files = lock(&self.files);
+        let quiet = files.iter_mut().filter(|(_, on_disk)| on_disk.touched.elapsed() > QUIET);
+        let looked_at = |(name, on_disk): (&String, &mut OnDisk)| {
+            on_disk.touched = Instant::now();
+            (name.clone(), on_disk.is_over)
+        };
+        quiet.map(looked_at).collect()
+    }
+
+    /// Makes a message of a recording that is over. What can't be done now is tried again later.
+    async fn keep(&self, shared: &Arc<Shared>, name: &str, is_over: bool) {
+        let (reply, read) = oneshot::channel();
+        if self.jobs.try_send(Job::Read(name.to_owned(), reply)).is_err() {
+            return;
+        }
+        let pieces = match read.await {
+            Ok(Ok(pieces)) => pieces,
+            Ok(Err(error)) => {
+                return tracing::error!(recording = name, %error, "a recording can't be read");
+            }
+            Err(_) => return,
+        };
+        // Who has nothing, or nothing that makes a message, decides for himself alone.
+        let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.forget(name) };
+        let view = shared.cluster.view();
+        if !is_over && !recording::is_left(&view, &taken) {
+            return;
+        }
+        if recording::is_outdated(&view, &taken) {
+            lock(&self.files).remove(name);
+            return tracing::error!(recording = name, "a recording of long ago is left on the disk as it is");
+        }
+        let sorted = pieces.into_iter().map(|piece| {
+            let Piece { taken, epoch, number, sound, .. } = piece;
+            ((epoch, number), recording::Piece { taken, sound })
+        });
+        let sorted: recording::Pieces = sorted.collect();
+        // Another node may have what is missing here, and comes first.
+        if !recording::is_complete(&sorted) && self.looked_at(name) < LOOKS {
+            return;
+        }
+        let Some((taken, sound)) = recording::whole(sorted) else { return self.forget(name) };
+        if put(shared, tenant, taken, &sound).await {
+            self.forget(name);
+            let tell = encode(&Tell::Kept(name.to_owned()));
+            keepers(shared).for_each(|node| drop(shared.cluster.tell_peer(node, tell.clone())));
+        }
+    }
+
+    fn looked_at(&self, name: &str) -> u32 {
+        let mut files = lock(&self.files);
+        files.get_mut(name).map_or(LOOKS, |on_disk| {
+            on_disk.looks += 1;
+            on_disk.looks
+        })
+    }
+}
+
+/// Whether it is in the state, or can never be.
+async fn put(shared: &Shared, tenant: TenantId, taken: Taken, said: &[u8]) -> bool {
+    let id = taken.id().to_owned();
+    let longest = said.get(..SECONDS_MAX * 8_000).unwrap_or(said);
+    let sound = match shared.cluster.keep_file(sound::wav_of(longest, taken.channels())).await {
+        Ok(sound) => sound,
+        Err(error) => {
+            tracing::warn!(id, %error, "a recording waits on this node's disk");
+            return false;
+        }
+    };
+    let taken = taken.heard_as(sound);
+    let Some((principal, key, command)) = recording::keep(&shared.cluster.view(), tenant, taken) else {
+        return true;
+    };
+    match shared.cluster.propose(principal, Some(key), command).await {
+        Ok(committed) => {
+            match committed.outcome {
+                Ok(_) => tracing::info!(id, "a recording is kept"),
+                Err(refusal @ (Refusal::NoTenant(_) | Refusal::NoSuch(_))) => {
+                    tracing::warn!(id, %refusal, "a recording is for nobody any more");
+                }
+                Err(refusal) => {
+                    tracing::error!(id, %refusal, "a recording waits on this node's disk");
+                    return false;
+                }
+            }
+            true
+        }
+        Err(error) => {
+            tracing::warn!(id, %error, "a recording waits on this node's disk");
+            false
+        }
+    }
+}
+
+/// The other full nodes.
+fn keepers(shared: &Shared) -> impl Iterator<Item = NodeId> {
+    let view = shared.cluster.view();
+    let others = view.nodes.records.values().filter(|node| node.id != shared.node && node.role == Role::Full);
+    others.map(|node| node.id).collect::<Vec<_>>().into_iter()
+}
+
+fn name_of(piece: &Piece) -> String {
+    format!("{}-{}", piece.tenant, piece.taken.id())
+}
+
+/// Looks after what others, or a former process, left behind.
+pub(crate) async fn serve(shared: Arc<Shared>) {
+    loop {
+        tokio::time::sleep(LOOK).await;
+        if !shared.lease.holds() {
+            continue;
+        }
+        for (name, is_over) in shared.recordings.quiet() {
+            shared.recordings.keep(&shared, &name, is_over).await;
+        }
+    }
+}
+
+fn lock<T>(of: &Mutex<T>) -> MutexGuard<'_, T> {
+    of.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+// ---- the disk --------------------------------------------------------------------------------------------------------
+
+fn work(directory: &Path, jobs: &Receiver<Job>) {
+    while let Ok(job) = jobs.recv() {
+        match job {
+            Job::Write(name, bytes) => {
+                let file = OpenOptions::new().create(true).append(true).open(directory.join(&name));
+                if let Err(error) = file.and_then(|mut file| file.write_all(&bytes)) {
+                    metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
+                    tracing::error!(recording = name, %error, "a second of a recording is lost here");
+                }
+            }
+            // Who asked may be gone.
+            Job::Read(name, reply) => drop(reply.send(read(&directory.join(name)))),
+            Job::Remove(name) => {
+                let removed = fs::remove_file(directory.join(&name));
+                if let Err(error) = removed.or_else(|error| none_is_fine(error, ())) {
+                    tracing::warn!(recording = name, %error, "a recording can't be removed");
+                }
+            }
+        }
+    }
+}
+
+fn none_is_fine<T>(error: io::Error, none: T) -> io::Result<T> {
+    if error.kind() == ErrorKind::NotFound { Ok(none) } else { Err(error) }
+}
+
+/// Pieces up to the first that a crash cut.
+fn read(path: &Path) -> io::Result<Vec<Piece>> {
+    let bytes = fs::read(path).or_else(|error| none_is_fine(error, Vec::new()))?;
+    let (mut rest, mut pieces) = (&bytes[..], Vec::new());
+    while let Some((length, after)) = rest.split_first_chunk::<4>() {
+        let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX);
+        let Some((piece, following)) = after.split_at_checked(length) else { break };
+        let Some(piece) = decode::<Piece>(piece) else { break };
+        pieces.push(piece);
+        rest = following;
+    }
+    Ok(pieces)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tandem_state::config::Message;
+
+    #[test]
+    fn pieces_are_read_up_to_the_one_that_a_crash_cut() {
+        let path = std::env::temp_dir().join(format!("tandem-pieces-{}", std::process::id()));
+        let piece = |number| Piece {
+            tenant: TenantId(1),
+            taken: Taken::Message(Message::default()),
+            epoch: CallEpoch(1),
+            number,
+            sound: vec![7; 100],
+        };
+        let stored = |number| {
+            let bytes = encode(&piece(number));
+            [&u32::try_from(bytes.len()).unwrap().to_le_bytes()[..], &bytes].concat()
+        };
+        let (first, second) = (stored(0), stored(1));
+        fs::write(&path, [&first[..], &second[..second.len() - 1]].concat()).unwrap();
+        assert_eq!(read(&path).unwrap(), [piece(0)]);
+        fs::remove_file(&path).unwrap();
+        assert_eq!(read(&path).unwrap(), []);
+    }
+}

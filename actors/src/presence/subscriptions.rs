@@ -1,0 +1,107 @@
+//! Phones that show what others do. What is told is in [`tandem_switching::presence::blf`].
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tandem_sip::message::Message;
+use tandem_sip::name_addr::NameAddr;
+use tandem_state::config::Watch;
+use tandem_state::{Flow, State, TenantId};
+use tandem_switching::endpoint::Input;
+use tandem_switching::presence::blf::{self, Busy, Word};
+
+use crate::shared::Shared;
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Watches(Mutex<Told>);
+
+#[derive(Default)]
+struct Told {
+    busy: Busy,
+    /// The tenant of each subscription that this node has told of something, and the last CSeq number there.
+    last: HashMap<String, (TenantId, u32)>,
+}
+
+/// Between two looks for subscriptions that are over.
+const LOOK: Duration = Duration::from_secs(10);
+/// That are removed by one entry of the log.
+const REMOVED_MAX: usize = 500;
+/// A phone hears that it has subscribed before it hears of anybody.
+const AFTER_ANSWER: Duration = Duration::from_millis(50);
+
+impl Watches {
+    fn with<T>(&self, act: impl FnOnce(&mut Told) -> T) -> T {
+        act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+/// The log has moved on: whoever watches somebody who does something else now is told.
+pub(crate) fn follow(shared: &Shared, view: &Arc<State>) {
+    for (tenant, id) in shared.watches.with(|told| told.busy.follow(view)) {
+        view.find::<Watch>(tenant, &id).into_iter().for_each(|watch| tell(shared, view, tenant, watch, None));
+    }
+}
+
+/// A phone has subscribed, or asked for more.
+pub(crate) fn subscribed(shared: &Arc<Shared>, tenant: TenantId, watch: Watch, flow: Flow) {
+    let shared = Arc::clone(shared);
+    tokio::spawn(async move {
+        tokio::time::sleep(AFTER_ANSWER).await;
+        let view = shared.cluster.view();
+        shared.watches.with(|told| told.busy.follow(&view));
+        tell(&shared, &view, tenant, &watch, Some(&flow));
+    });
+}
+
+fn tell(shared: &Shared, view: &State, tenant: TenantId, watch: &Watch, asked_by: Option<&Flow>) {
+    let known = shared.known(view);
+    if !known.lease.holds {
+        return;
+    }
+    let notice = shared.watches.with(|told| {
+        // Another node may have told it before: numbers rise with the time.
+        let by_time = u32::try_from(known.now.cluster.since_ms(watch.since) / 10).unwrap_or(u32::MAX / 2);
+        let cseq = told.last.get(&watch.id).map_or(1, |(_, last)| last + 1).max(by_time + 1);
+        let word = Word { tenant, watch, asked_by, cseq };
+        let notice = blf::notice(&known, &told.busy, word, &shared.settings.product)?;
+        told.last.insert(watch.id.clone(), (tenant, cseq));
+        Some(notice)
+    });
+    if let Some((notice, under)) = notice.zip(known.lease.epoch) {
+        shared.endpoints.tell(Input::Request { message: notice.message, flow: notice.flow, under });
+    }
+}
+
+/// What a phone says to a NOTIFY. One that knows nothing of it wants no more (RFC 6665 section 4.2.2).
+pub(crate) fn answered(shared: &Arc<Shared>, answer: &Message) {
+    let is_final = answer
+        .status()
+        .is_some_and(|status| matches!(status, 404 | 405 | 410 | 416 | 480..=485 | 489 | 501 | 604));
+    let id = answer
+        .header(tandem_sip::header::Header::From)
+        .and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
+    let Some(id) = id.filter(|_| is_final) else { return };
+    if let Some((tenant, _)) = shared.watches.with(|told| told.last.remove(&id)) {
+        shared.remove::<Watch>(vec![(tenant, id)]);
+    }
+}
+
+/// The leader removes those that are over.
+pub(crate) async fn serve(shared: Arc<Shared>) {
+    loop {
+        tokio::time::sleep(LOOK).await;
+        let view = shared.cluster.view();
+        shared.watches.with(|told| {
+            told.last.retain(|id, (tenant, _)| view.config.watches.contains_key(&(*tenant, id.clone())))
+        });
+        if !shared.cluster.is_leader() {
+            continue;
+        }
+        let now = shared.cluster.now();
+        let over = view.config.watches.iter().filter(|(_, watch)| watch.until < now).take(REMOVED_MAX);
+        let over = over.map(|(row, _)| row.clone()).collect();
+        shared.remove::<Watch>(over);
+    }
+}

@@ -1,0 +1,57 @@
+//! When bindings end exactly, and whether their phones answer: the node that holds a binding's flow knows it, the log knows
+//! the one coarsely and the other not at all.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tandem_state::{Binding, NodeId, PhoneStatus, State};
+use tandem_switching::registrar::registration::BindingId;
+use tokio::task::JoinSet;
+
+use crate::peers::messages::{Ask, Told, decode, encode};
+use crate::shared::Shared;
+
+/// A list is not held up longer by a node that is slow or gone.
+const NODE_WAIT: Duration = Duration::from_millis(500);
+
+/// For each binding in order, its node's word; every node is asked once, all at the same time.
+pub(crate) async fn phone_status(shared: &Arc<Shared>, bindings: &[Binding]) -> Vec<Option<PhoneStatus>> {
+    let mut all: Vec<Option<PhoneStatus>> = vec![None; bindings.len()];
+    let mut asks = JoinSet::new();
+    for (node, asked) in by_node(&shared.cluster.view(), bindings) {
+        let (places, ids): (Vec<usize>, Vec<BindingId>) = asked.into_iter().unzip();
+        let shared = Arc::clone(shared);
+        asks.spawn(async move { (places, told(&shared, node, ids).await) });
+    }
+    while let Some(answer) = asks.join_next().await {
+        let Ok((places, told)) = answer else { continue };
+        for (place, status) in places.into_iter().zip(told) {
+            if let Some(slot) = all.get_mut(place) {
+                *slot = status;
+            }
+        }
+    }
+    all
+}
+
+fn by_node(view: &State, bindings: &[Binding]) -> BTreeMap<NodeId, Vec<(usize, BindingId)>> {
+    let mut by_node: BTreeMap<NodeId, Vec<(usize, BindingId)>> = BTreeMap::new();
+    for (place, binding) in bindings.iter().enumerate() {
+        by_node.entry(view.holder_of(&binding.spec.flow)).or_default().push((place, BindingId::of(binding)));
+    }
+    by_node
+}
+
+async fn told(shared: &Shared, node: NodeId, ids: Vec<BindingId>) -> Vec<Option<PhoneStatus>> {
+    if node == shared.node {
+        return ids.iter().map(|id| shared.phone_status(id)).collect();
+    }
+    let bindings = ids.into_iter().map(|id| (id.tenant, id.number, id.key)).collect();
+    let asked = shared.cluster.call_peer(node, encode(&Ask::PhoneStatus { bindings }), NODE_WAIT).await;
+    match asked.ok().and_then(|bytes| decode::<Told>(&bytes)) {
+        Some(Told::PhoneStatus(statuses)) => statuses,
+        // An older release does not know the question.
+        Some(Told::Done | Told::NotFound | Told::Refused | Told::Trace(_)) | None => Vec::new(),
+    }
+}

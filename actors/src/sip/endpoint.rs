@@ -1,0 +1,274 @@
+//! An endpoint's actor: carries out what the machines of [`tandem_switching::endpoint`] and [`tandem_switching::requests`] ask.
+//!
+//! Supervised by `Node`. When it dies, open transactions are lost (phones retransmit, calls hear of no answer in
+//! time) and nothing else: reception, calls, registrations and media live elsewhere. There is one for each core
+//! ([`crate::sip::mailboxes`]).
+
+use std::sync::Arc;
+
+use ractor::{Actor, ActorProcessingErr, ActorRef};
+use tandem_sip::method::Method;
+use tandem_state::{Command, Flow, NodeEpoch};
+use tandem_switching::call;
+use tandem_switching::endpoint::dialog::{DialogId, Event};
+use tandem_switching::endpoint::{Endpoint, Input, Output, Request};
+use tandem_switching::registrar::{nat_keepalive, registration};
+use tandem_switching::requests::task::WriteCdr;
+use tandem_switching::requests::{self, Joins, NewCall};
+
+use crate::calls::ports::{CallPorts, open_end};
+use crate::metric::counted;
+use crate::peers::messages::{Tell, encode};
+use crate::presence::{instant_messages, subscriptions};
+use crate::shared::{Shared, ends};
+use crate::sip::tasks;
+use crate::supervision::timer::Alarm;
+
+/// What an endpoint is told.
+pub(crate) enum Order {
+    /// A message came; it counts among those that wait.
+    Message(Input),
+    /// Anything else for its machine.
+    Input(Input),
+    /// A connection of this node closed.
+    Closed(Arc<Closed>),
+    /// The armed timer fired.
+    Timer,
+}
+
+/// A connection that closed. Its bindings hear of it once all endpoints have: a REGISTER that came before is not taken for a later
+/// one.
+pub(crate) struct Closed {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) flow: Flow,
+}
+
+impl Drop for Closed {
+    fn drop(&mut self) {
+        self.shared.connection_closed(&self.flow);
+    }
+}
+
+/// See the module.
+pub(crate) struct EndpointActor;
+
+/// What the actor holds.
+pub(crate) struct Serving {
+    shared: Arc<Shared>,
+    /// Which of the node's endpoints this is.
+    nth: usize,
+    endpoint: Endpoint,
+    alarm: Alarm,
+}
+
+impl Actor for EndpointActor {
+    type Msg = Order;
+    type State = Serving;
+    type Arguments = (Arc<Shared>, usize);
+
+    async fn pre_start(
+        &self,
+        myself: ActorRef<Order>,
+        (shared, nth): Self::Arguments,
+    ) -> Result<Serving, ActorProcessingErr> {
+        shared.endpoints.begins(nth, myself.clone());
+        let product = shared.settings.product.clone();
+        let endpoint = Endpoint::new(product, shared.draw(), shared.endpoints.len());
+        let alarm = Alarm::new(move || drop(myself.cast(Order::Timer)));
+        Ok(Serving { shared, nth, endpoint, alarm })
+    }
+
+    async fn handle(
+        &self,
+        _: ActorRef<Order>,
+        order: Order,
+        serving: &mut Serving,
+    ) -> Result<(), ActorProcessingErr> {
+        serving.obey(order);
+        serving.arm();
+        Ok(())
+    }
+}
+
+impl Serving {
+    fn obey(&mut self, order: Order) {
+        match order {
+            Order::Message(input) => {
+                self.shared.endpoints.taken(self.nth);
+                self.input(input);
+            }
+            Order::Input(input) => self.input(input),
+            Order::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
+            Order::Timer => {
+                self.alarm.clear();
+                let view = self.shared.cluster.view();
+                self.endpoint.handle_timeout(&self.shared.known(&view));
+            }
+        }
+        while let Some(output) = self.endpoint.poll_output() {
+            self.carry_out(output);
+        }
+    }
+
+    /// Its outputs wait to be carried out.
+    fn input(&mut self, input: Input) {
+        let view = self.shared.cluster.view();
+        self.endpoint.handle_input(&self.shared.known(&view), input);
+    }
+
+    fn carry_out(&mut self, output: Output) {
+        match output {
+            Output::Send { flow, bytes } => {
+                if self.shared.send(&flow, bytes).is_err() {
+                    self.input(Input::FlowLost { flow });
+                }
+            }
+            Output::PassOn { owner, flow, message } => {
+                let tell = Tell::Received { flow, bytes: message.bytes().to_vec() };
+                if let Err(error) = self.shared.cluster.tell_peer(owner, encode(&tell)) {
+                    tracing::debug!(%error, %owner, "a message was not passed on to its call's owner");
+                }
+            }
+            Output::Tell { dialog, event } => self.tell(dialog, event),
+            Output::New(request) => self.receive(request),
+            Output::Leased(epoch) => self.leased(epoch),
+            Output::Stray(message) => {
+                let asked =
+                    nat_keepalive::token_of(&message).and_then(|token| self.shared.questions.end(token));
+                match asked.and_then(|id| self.shared.find_registration(&id)) {
+                    Some(slot) => drop(slot.send(registration::Input::Heard)),
+                    None => metrics::counter!("tandem_sip_stray_responses_total").increment(1),
+                }
+            }
+            Output::Count(count) => counted(count),
+        }
+    }
+
+    fn tell(&mut self, dialog: DialogId, event: Event) {
+        let request = match &event {
+            Event::Request { key, message, flow } => Some((key.clone(), message.clone(), flow.clone())),
+            _ => None,
+        };
+        let owner = self.shared.dialogs.owner(dialog);
+        if let (Event::Response(answer), None) = (&event, &owner) {
+            return match answer.method() {
+                Method::Notify => subscriptions::answered(&self.shared, answer),
+                Method::Message => instant_messages::answered(&self.shared, answer),
+                Method::Register => self.shared.sign_ups.answered(dialog, answer),
+                Method::Options => self.shared.pings.answered(&self.shared, dialog),
+                _ => {}
+            };
+        }
+        let is_taken = owner.is_some_and(|owner| owner.tell(dialog, event).is_ok());
+        if let Some((key, message, flow)) = request.filter(|_| !is_taken) {
+            self.input(Input::NotTaken { key, message, flow });
+        }
+    }
+
+    fn leased(&self, epoch: NodeEpoch) {
+        for slot in self.shared.calls.ids().into_iter().filter_map(|id| self.shared.call(id)) {
+            let _ = slot.send(call::Input::Leased { epoch });
+        }
+    }
+
+    // ---- reception ----
+
+    fn receive(&mut self, request: Request) {
+        let view = self.shared.cluster.view();
+        let known = self.shared.known(&view);
+        let (_, outputs) = self.shared.receive(|reception| reception.receive(&known, request));
+        outputs.into_iter().for_each(|output| self.attend_to(output));
+    }
+
+    fn attend_to(&mut self, output: requests::Output) {
+        match output {
+            requests::Output::Answer(request, answer) => self.input(Input::Answer { request, answer }),
+            requests::Output::Begin(new) => self.begin(*new),
+            requests::Output::Join(joins) => self.join(*joins),
+            requests::Output::Refused(refused) => {
+                tracing::info!(
+                    call = %refused.id, tenant = %refused.tenant, from = %refused.from.number,
+                    to = %refused.to.number, cause = ?refused.cause, "call refused"
+                );
+                let view = self.shared.cluster.view();
+                tasks::run(&self.shared, Box::new(WriteCdr::of_refused(&self.shared.known(&view), *refused)));
+            }
+            requests::Output::Enlist(errand) => tasks::enlist(&self.shared, errand),
+            requests::Output::Refreshed(id, seconds) => self.shared.refreshed(&id, seconds),
+            requests::Output::Propose(command) => {
+                tell_refused(&command);
+                let shared = Arc::clone(&self.shared);
+                tokio::spawn(async move { shared.propose(*command).await });
+            }
+            requests::Output::Drop(request) => self.input(Input::Drop(request)),
+            requests::Output::Count(count) => counted(count),
+        }
+    }
+
+    fn begin(&mut self, new: NewCall) {
+        tracing::info!(
+            call = %new.id, tenant = %new.user.tenant, from = %new.user.party.number,
+            to = %new.route.to.number, targets = new.route.targets.len(), "call"
+        );
+        self.shared.proved(&new.request.flow);
+        let session = self.shared.media.open(new.ends()).ok();
+        if session.is_none() {
+            metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
+        }
+        let key = new.request.key.clone();
+        let view = self.shared.cluster.view();
+        let (known, media) = (self.shared.known(&view), session.as_ref().map(ends).unwrap_or_default());
+        let (call, outputs) = self.shared.receive(|reception| reception.begin(&known, new, &media));
+        outputs.into_iter().for_each(|output| self.attend_to(output));
+        match (call, session) {
+            (Some(call), Some(session)) => {
+                if let Some(dialog) = call.dialogs().next() {
+                    self.endpoint.begins(key, dialog);
+                }
+                let ports = CallPorts::new(Arc::clone(&self.shared), &call, session);
+                self.shared.start_call(call, ports);
+            }
+            (_, session) => drop(session.map(|session| session.close())),
+        }
+    }
+
+    /// Somebody takes a call that is up: he has a leg of it before it hears of him.
+    fn join(&mut self, joins: Joins) {
+        let (shared, call) = (Arc::clone(&self.shared), joins.call);
+        tracing::info!(%call, by = %joins.user.party.number, "a call is taken by somebody else");
+        let member = shared.calls.get(&call);
+        let media = member.as_ref().and_then(|member| open_end(&member.ports.media));
+        let view = shared.cluster.view();
+        let known = shared.known(&view);
+        let (joiner, outputs) = shared.receive(|reception| reception.join(&known, joins, media));
+        outputs.into_iter().for_each(|output| self.attend_to(output));
+        if let Some((joiner, member)) = joiner.zip(member) {
+            let dialog = joiner.leg.into();
+            shared.trace.call(call, [dialog].into());
+            shared.dialogs.insert(vec![dialog], &member.slot);
+            member.slot.answer(call::Input::Joined(Box::new(joiner)));
+        }
+    }
+
+    // ---- timer ----
+
+    fn arm(&mut self) {
+        let now_ms = self.shared.now().steady_ms;
+        let Some(deadline_ms) = self.endpoint.poll_timeout(now_ms) else { return };
+        self.alarm.set_at_latest(now_ms, deadline_ms.max(now_ms + 1).next_multiple_of(TIMER_GRAIN_MS));
+    }
+}
+
+fn tell_refused(command: &Command) {
+    let Command::Refused { phones, .. } = command else { return };
+    for phone in phones {
+        tracing::warn!(
+            user = phone.user, from = %phone.from, why = ?phone.why, user_agent = phone.user_agent,
+            count = phone.count, "a phone is refused"
+        );
+    }
+}
+
+/// Transaction timers of all endpoints are served together, at multiples of this. Most of them only forget a transaction; the shortest
+/// (T1) is 25 times as long.
+const TIMER_GRAIN_MS: u64 = 20;

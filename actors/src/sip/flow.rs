@@ -1,0 +1,17 @@
+//! Flows (the cluster's word) and paths (the transport's word) are the same way to a phone.
+
+use tandem_state::{Flow, NodeId};
+use tandem_switching::endpoint::transport::{in_log, in_sip};
+use tandem_transport::sip::Path;
+
+/// The path of a flow of this node.
+pub(crate) fn path(flow: &Flow) -> Path {
+    let transport = in_sip(flow.transport);
+    Path { transport, local: flow.local, remote: flow.remote, connection: flow.connection }
+}
+
+/// The flow of a path of this node.
+pub(crate) fn flow(node: NodeId, path: &Path) -> Flow {
+    let transport = in_log(path.transport);
+    Flow { node, transport, local: path.local, remote: path.remote, connection: path.connection }
+}

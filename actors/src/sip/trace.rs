@@ -1,0 +1,290 @@
+//! The last SIP messages of this node, for who has to find out what a phone said. Memory is bounded, and proofs of passwords are masked
+//! when they are shown.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use tandem_record::Record;
+use tandem_sip::message::Message;
+use tandem_sip::uri::Uri;
+use tandem_state::{CallId, ClusterTime, Flow, NodeId};
+use tandem_switching::endpoint::dialog::DialogId;
+use tokio::task::JoinSet;
+
+use crate::peers::messages::{Ask, Told, decode, encode};
+use crate::shared::Shared;
+
+/// Octets of messages that are kept.
+const OCTETS_MAX: usize = 8 << 20;
+/// Calls whose legs are known together.
+const CALLS_MAX: usize = 5_000;
+/// Messages of one node in one answer, the last ones.
+const SHOWN_MAX: usize = 400;
+/// How long a node is waited for.
+const NODE_WAIT: Duration = Duration::from_secs(2);
+
+/// A message as it passed a node.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Traced {
+    /// When.
+    #[n(1)]
+    pub at: ClusterTime,
+    /// At which node.
+    #[n(2)]
+    pub node: NodeId,
+    /// It left the node.
+    #[n(3)]
+    pub is_sent: bool,
+    /// By which way.
+    #[n(4)]
+    pub flow: Flow,
+    /// The whole of it, without secrets.
+    #[n(5)]
+    pub text: String,
+}
+
+/// What is looked for: messages of these, with all legs of their calls.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Wanted {
+    /// A call.
+    #[n(1)]
+    pub call: Option<CallId>,
+    /// Who calls, is called or registers.
+    #[n(2)]
+    pub number: Option<String>,
+    /// Where a phone is.
+    #[n(3)]
+    pub host: Option<IpAddr>,
+    /// Of these dialogs too.
+    #[n(4)]
+    pub call_ids: Vec<String>,
+}
+
+/// What a node has of it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub(crate) struct Found {
+    #[n(1)]
+    messages: Vec<Traced>,
+    /// Dialogs that belong to it, for the other nodes.
+    #[n(2)]
+    call_ids: Vec<String>,
+}
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Trace(Mutex<Kept>);
+
+#[derive(Default)]
+struct Kept {
+    messages: VecDeque<Passed>,
+    octets: usize,
+    calls: VecDeque<(CallId, BTreeSet<DialogId>)>,
+}
+
+#[derive(Clone)]
+struct Passed {
+    at: ClusterTime,
+    is_sent: bool,
+    flow: Flow,
+    bytes: Bytes,
+}
+
+impl Trace {
+    pub(crate) fn passed(&self, at: ClusterTime, is_sent: bool, flow: &Flow, bytes: &Bytes) {
+        let mut kept = self.lock();
+        kept.octets += bytes.len();
+        kept.messages.push_back(Passed { at, is_sent, flow: flow.clone(), bytes: bytes.clone() });
+        while kept.octets > OCTETS_MAX {
+            let Some(first) = kept.messages.pop_front() else { return };
+            kept.octets -= first.bytes.len();
+        }
+    }
+
+    /// These dialogs are legs of one call.
+    pub(crate) fn call(&self, id: CallId, dialogs: BTreeSet<DialogId>) {
+        let mut kept = self.lock();
+        if kept.calls.len() >= CALLS_MAX {
+            kept.calls.pop_front();
+        }
+        kept.calls.push_back((id, dialogs));
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Kept> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn find(&self, node: NodeId, wanted: &Wanted) -> Found {
+        let (messages, calls) = {
+            let kept = self.lock();
+            (
+                kept.messages.iter().cloned().collect::<Vec<Passed>>(),
+                kept.calls.iter().cloned().collect::<Vec<_>>(),
+            )
+        };
+        let read =
+            messages.iter().filter_map(|passed| Some((passed, Message::parse(passed.bytes.clone()).ok()?)));
+        let read: Vec<(&Passed, Message)> = read.collect();
+        let mut call_ids: BTreeSet<&str> = wanted.call_ids.iter().map(String::as_str).collect();
+        let seeds = read.iter().filter(|(passed, message)| is_wanted(wanted, passed, message));
+        call_ids.extend(seeds.map(|(_, message)| message.call_id()));
+        let mut legs: BTreeSet<DialogId> = BTreeSet::new();
+        let of_call = calls.iter().filter(|(id, _)| wanted.call == Some(*id));
+        legs.extend(of_call.flat_map(|(_, dialogs)| dialogs));
+        loop {
+            let before = (call_ids.len(), legs.len());
+            for (_, message) in &read {
+                let ours = dialogs(message);
+                if call_ids.contains(message.call_id()) {
+                    legs.extend(ours);
+                } else if ours.into_iter().any(|dialog| legs.contains(&dialog)) {
+                    call_ids.insert(message.call_id());
+                }
+            }
+            let joined = calls.iter().filter(|(_, dialogs)| !dialogs.is_disjoint(&legs));
+            let joined: Vec<DialogId> = joined.flat_map(|(_, dialogs)| dialogs.iter().copied()).collect();
+            legs.extend(joined);
+            if before == (call_ids.len(), legs.len()) {
+                break;
+            }
+        }
+        let shown = read.iter().rev().filter(|(_, message)| call_ids.contains(message.call_id()));
+        let shown = shown.take(SHOWN_MAX).map(|(passed, _)| Traced {
+            at: passed.at,
+            node,
+            is_sent: passed.is_sent,
+            flow: passed.flow.clone(),
+            text: masked(&String::from_utf8_lossy(&passed.bytes)),
+        });
+        let mut messages: Vec<Traced> = shown.collect();
+        messages.reverse();
+        Found { messages, call_ids: call_ids.into_iter().map(str::to_owned).collect() }
+    }
+}
+
+fn is_wanted(wanted: &Wanted, passed: &Passed, message: &Message) -> bool {
+    let is_of = |uri: &str, number: &str| {
+        Uri::parse(uri).ok().and_then(|uri| uri.number().map(|own| own == number)).unwrap_or(false)
+    };
+    let number = wanted.number.as_deref();
+    let by_number =
+        number.is_some_and(|number| is_of(message.from().uri, number) || is_of(message.to().uri, number));
+    by_number || wanted.host.is_some_and(|host| passed.flow.remote.ip() == host)
+}
+
+/// The dialogs of ours that a message names, whoever sent it.
+fn dialogs(message: &Message) -> Vec<DialogId> {
+    let tags = [message.from().tag(), message.to().tag()];
+    tags.into_iter().flatten().filter_map(DialogId::of_tag).collect()
+}
+
+/// Who has a proof can try passwords against it at home, and an INFO tells which key was pressed, maybe of a PIN.
+fn masked(text: &str) -> String {
+    let text =
+        match text.split_once("\r\n\r\n").filter(|(_, body)| text.starts_with("INFO ") && !body.is_empty()) {
+            Some((head, _)) => &format!("{head}\r\n\r\n***"),
+            None => text,
+        };
+    const PROOF: &str = "response=\"";
+    let mut parts = text.split(PROOF);
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |shown, part| {
+        let rest = part.split_once('"').map_or("", |(_, rest)| rest);
+        shown + PROOF + "***\"" + rest
+    })
+}
+
+/// What all nodes have of it, in the order of time. What belongs to a call is known where its owner is, so they are asked twice.
+pub(crate) async fn trace(shared: &Arc<Shared>, mut wanted: Wanted) -> Vec<Traced> {
+    let mut all = Vec::new();
+    for _ in 0..2 {
+        let found = ask_all(shared, &wanted).await;
+        let call_ids: BTreeSet<String> =
+            found.iter().flat_map(|found| found.call_ids.iter().cloned()).collect();
+        all = found.into_iter().flat_map(|found| found.messages).collect();
+        if call_ids.len() == wanted.call_ids.len() {
+            break;
+        }
+        wanted.call_ids = call_ids.into_iter().take(SHOWN_MAX).collect();
+    }
+    all.sort_by_key(|one| one.at);
+    all
+}
+
+async fn ask_all(shared: &Arc<Shared>, wanted: &Wanted) -> Vec<Found> {
+    let mut asks = JoinSet::new();
+    for node in shared.cluster.view().nodes.records.keys().copied().filter(|node| *node != shared.node) {
+        let (shared, ask) = (Arc::clone(shared), encode(&Ask::Trace { wanted: wanted.clone() }));
+        asks.spawn(async move {
+            let told = shared.cluster.call_peer(node, ask, NODE_WAIT).await.ok()?;
+            match decode::<Told>(&told)? {
+                Told::Trace(found) => Some(found),
+                _ => None,
+            }
+        });
+    }
+    let mut found = vec![shared.trace.find(shared.node, wanted)];
+    while let Some(told) = asks.join_next().await {
+        found.extend(told.ok().flatten());
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn message(call_id: &str, from: &str, tag: &str, proof: &str) -> Bytes {
+        format!(
+            "INVITE sip:102@a.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK{call_id}\r\nFrom: <sip:{from}@a.example>;tag={tag}\r\n\
+             To: <sip:102@a.example>\r\nCall-ID: {call_id}\r\nCSeq: 1 INVITE\r\n{proof}Content-Length: 0\r\n\r\n"
+        )
+        .into()
+    }
+
+    fn flow() -> Flow {
+        let (local, remote) = ("192.0.2.1:5060".parse().unwrap(), "192.0.2.7:5060".parse().unwrap());
+        Flow { node: NodeId(1), transport: tandem_state::Transport::Udp, local, remote, connection: 0 }
+    }
+
+    #[test]
+    fn both_legs_of_a_call_are_found_by_one_and_no_proof_is_shown() {
+        let trace = Trace::default();
+        let legs = [DialogId::from(tandem_state::LegId(0x1a)), DialogId::from(tandem_state::LegId(0x1b))];
+        let proof = "Authorization: Digest username=\"101\", response=\"0123\", nc=1\r\n";
+        let said = [
+            message("one", "101", &legs[0].to_string(), proof),
+            message("two", "pbx", &legs[1].to_string(), ""),
+            message("other", "109", "x", ""),
+        ];
+        for (at, bytes) in (0..).zip(&said) {
+            trace.passed(ClusterTime(at), false, &flow(), bytes);
+        }
+        trace.call(CallId(7), legs.into_iter().collect());
+        let found = trace.find(NodeId(1), &Wanted { number: Some("101".into()), ..Wanted::default() });
+        assert_eq!(found.call_ids, ["one", "two"]);
+        assert_eq!(found.messages.len(), 2);
+        assert!(found.messages.iter().all(|message| !message.text.contains("0123")));
+        assert!(found.messages[0].text.contains("response=\"***\", nc=1"), "{}", found.messages[0].text);
+        let by_call = trace.find(NodeId(1), &Wanted { call: Some(CallId(7)), ..Wanted::default() });
+        assert_eq!(by_call.call_ids, found.call_ids);
+    }
+
+    #[test]
+    fn no_key_that_was_pressed_is_shown() {
+        let info =
+            "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\nSignal=7\r\nDuration=160\r\n";
+        assert_eq!(masked(info), "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\n***");
+        assert_eq!(masked("INFO sip:a SIP/2.0\r\n\r\n"), "INFO sip:a SIP/2.0\r\n\r\n");
+    }
+
+    #[test]
+    fn memory_is_bounded() {
+        let trace = Trace::default();
+        let long = Bytes::from(vec![b'x'; 60_000]);
+        (0..1_000).for_each(|at| trace.passed(ClusterTime(at), true, &flow(), &long));
+        assert!(trace.lock().octets <= OCTETS_MAX && trace.lock().messages.len() < 200);
+    }
+}

@@ -1,0 +1,10 @@
+//! The supervision tree: the root, the supervisors of tenants and of services, and the actor that runs a machine.
+
+pub(crate) mod intensity;
+pub(crate) mod machine_actor;
+pub(crate) mod registry;
+pub(crate) mod root;
+pub(crate) mod services;
+pub(crate) mod slot;
+pub(crate) mod tenants;
+pub(crate) mod timer;

@@ -1,0 +1,184 @@
+//! Supervisors of what belongs to tenants: `Tenants` -> `Tenant` -> calls, registrations and whatever else has a machine.
+//!
+//! Neither is on the path of a packet: they start, count and restart. A `Tenant` that dies takes its children's actors
+//! with it and nothing else: their machines live in slots, from which its successor starts them again.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
+use tandem_state::TenantId;
+
+use crate::shared::Shared;
+use crate::supervision::intensity::Intensity;
+use crate::supervision::registry::Child;
+
+/// Restarts of one child within ten seconds.
+const RESTARTS_MAX: usize = 5;
+const SPAN_MS: u64 = 10_000;
+
+/// What both supervisors are told: start an actor for this machine.
+pub(crate) struct Adopt(pub(crate) Arc<dyn Child>);
+
+/// The supervisor of all tenants.
+pub(crate) struct Tenants;
+
+pub(crate) struct TenantsState {
+    shared: Arc<Shared>,
+    by_id: HashMap<TenantId, ActorRef<Adopt>>,
+}
+
+impl Actor for Tenants {
+    type Msg = Adopt;
+    type State = TenantsState;
+    type Arguments = Arc<Shared>;
+
+    async fn pre_start(
+        &self,
+        myself: ActorRef<Adopt>,
+        shared: Arc<Shared>,
+    ) -> Result<Self::State, ActorProcessingErr> {
+        shared.set_tenants(myself.clone());
+        // After a failure of this supervisor: everything that still has a machine.
+        for child in shared.all_children() {
+            myself.cast(Adopt(child))?;
+        }
+        Ok(TenantsState { shared, by_id: HashMap::new() })
+    }
+
+    async fn handle(
+        &self,
+        myself: ActorRef<Adopt>,
+        adopt: Adopt,
+        state: &mut Self::State,
+    ) -> Result<(), ActorProcessingErr> {
+        let tenant = adopt.0.tenant();
+        let actor = match state.by_id.get(&tenant) {
+            Some(actor) => actor.clone(),
+            None => {
+                let args = (tenant, Arc::clone(&state.shared));
+                let (actor, _) = Actor::spawn_linked(None, Tenant, args, myself.get_cell()).await?;
+                state.by_id.insert(tenant, actor.clone());
+                actor
+            }
+        };
+        actor.cast(adopt)?;
+        Ok(())
+    }
+
+    async fn handle_supervisor_evt(
+        &self,
+        myself: ActorRef<Adopt>,
+        event: SupervisionEvent,
+        state: &mut Self::State,
+    ) -> Result<(), ActorProcessingErr> {
+        let gone = match event {
+            SupervisionEvent::ActorFailed(cell, error) => {
+                tracing::error!(%error, "a tenant's supervisor failed and starts again");
+                metrics::counter!("tandem_actor_restarts_total", "kind" => "tenant").increment(1);
+                cell.get_id()
+            }
+            SupervisionEvent::ActorTerminated(cell, ..) => cell.get_id(),
+            _ => return Ok(()),
+        };
+        let lost: Vec<TenantId> =
+            state.by_id.iter().filter(|(_, actor)| actor.get_id() == gone).map(|(id, _)| *id).collect();
+        for tenant in lost {
+            state.by_id.remove(&tenant);
+            for child in state.shared.all_children().into_iter().filter(|child| child.tenant() == tenant) {
+                myself.cast(Adopt(child))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The supervisor of one tenant's machines.
+pub(crate) struct Tenant;
+
+pub(crate) struct TenantState {
+    tenant: TenantId,
+    shared: Arc<Shared>,
+    children: HashMap<ActorId, (Arc<dyn Child>, Intensity)>,
+}
+
+impl Actor for Tenant {
+    type Msg = Adopt;
+    type State = TenantState;
+    type Arguments = (TenantId, Arc<Shared>);
+
+    async fn pre_start(
+        &self,
+        _myself: ActorRef<Adopt>,
+        (tenant, shared): Self::Arguments,
+    ) -> Result<Self::State, ActorProcessingErr> {
+        Ok(TenantState { tenant, shared, children: HashMap::new() })
+    }
+
+    async fn handle(
+        &self,
+        myself: ActorRef<Adopt>,
+        Adopt(child): Adopt,
+        state: &mut Self::State,
+    ) -> Result<(), ActorProcessingErr> {
+        state.start(&myself, child, Intensity::new(RESTARTS_MAX, SPAN_MS)).await
+    }
+
+    async fn handle_supervisor_evt(
+        &self,
+        myself: ActorRef<Adopt>,
+        event: SupervisionEvent,
+        state: &mut Self::State,
+    ) -> Result<(), ActorProcessingErr> {
+        match event {
+            SupervisionEvent::ActorTerminated(cell, ..) => state.ended(&cell),
+            SupervisionEvent::ActorFailed(cell, error) => state.failed(&myself, &cell, &error).await?,
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl TenantState {
+    async fn start(
+        &mut self,
+        myself: &ActorRef<Adopt>,
+        child: Arc<dyn Child>,
+        intensity: Intensity,
+    ) -> Result<(), ActorProcessingErr> {
+        let id = child.start(myself.get_cell()).await?;
+        self.children.insert(id, (child, intensity));
+        Ok(())
+    }
+
+    /// The machine is finished.
+    fn ended(&mut self, cell: &ActorCell) {
+        if let Some((child, _)) = self.children.remove(&cell.get_id()) {
+            child.ended();
+        }
+    }
+
+    /// A step panicked: its input is dropped, counted and kept as a fixture, and a new actor goes on from before it. After too
+    /// many panics there is none.
+    async fn failed(
+        &mut self,
+        myself: &ActorRef<Adopt>,
+        cell: &ActorCell,
+        error: &ActorProcessingErr,
+    ) -> Result<(), ActorProcessingErr> {
+        let Some((child, mut intensity)) = self.children.remove(&cell.get_id()) else { return Ok(()) };
+        let (kind, name) = (child.kind(), child.name());
+        tracing::error!(call = %name, kind, tenant = %self.tenant, %error, "an actor panicked and goes on from its last step");
+        metrics::counter!("tandem_actor_restarts_total", "kind" => kind).increment(1);
+        if let Some(poison) = child.take_poison() {
+            self.shared.keep_fixture(kind, &name, poison);
+        }
+        if !intensity.allow(self.shared.now().steady_ms) {
+            tracing::error!(call = %name, kind, "too many panics: it is given up");
+            metrics::counter!("tandem_actor_given_up_total").increment(1);
+            child.given_up();
+            return Ok(());
+        }
+        self.start(myself, child, intensity).await
+    }
+}

@@ -1,0 +1,127 @@
+//! Registrations of the switch at carriers. The leader has them, so that one node at a time is rung; when it goes, the next one registers.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use tandem_sip::message::Message;
+use tandem_state::TenantId;
+use tandem_state::config::Trunk;
+use tandem_switching::endpoint::Input;
+use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::routing::trunks::{Said, SignUp};
+
+use crate::shared::Shared;
+
+/// What carriers have answered, until it is looked at.
+#[derive(Default)]
+pub(crate) struct SignUps(Mutex<Vec<(DialogId, Message)>>);
+
+/// Between two looks.
+const LOOK: Duration = Duration::from_millis(200);
+/// A carrier that does not answer, or refuses, is asked again after this.
+const AGAIN: Duration = Duration::from_secs(20);
+/// So long an address has to answer, before the next one is asked or the silence is reported.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// A trunk's registration, and when the next request is due.
+struct Known {
+    sign_up: SignUp,
+    due: Instant,
+    /// When a request left that has no answer yet.
+    asked: Option<Instant>,
+    is_registered: bool,
+    /// What the carrier did last, if that was no registration.
+    fault: Option<String>,
+}
+
+impl SignUps {
+    pub(crate) fn answered(&self, dialog: DialogId, answer: &Message) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((dialog, answer.clone()));
+    }
+
+    fn take(&self) -> Vec<(DialogId, Message)> {
+        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+pub(crate) async fn serve(shared: Arc<Shared>) {
+    let mut all: BTreeMap<String, Known> = BTreeMap::new();
+    loop {
+        tokio::time::sleep(LOOK).await;
+        for (dialog, answer) in shared.sign_ups.take() {
+            let of = all.iter_mut().find(|(_, known)| known.sign_up.dialog == dialog);
+            of.into_iter().for_each(|(trunk, known)| known.hear(trunk, &answer));
+        }
+        let view = shared.cluster.view();
+        let wanted: Vec<&Trunk> = match shared.cluster.is_leader() && shared.lease.holds() {
+            true => view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.registers()).collect(),
+            false => Vec::new(),
+        };
+        all.retain(|name, known| {
+            let stays = wanted.iter().any(|trunk| trunk.name == *name);
+            if !stays && let Some(trunk) = view.find::<Trunk>(TenantId::PROVIDER, name) {
+                ask(&shared, trunk, known, true);
+            }
+            stays
+        });
+        for trunk in wanted {
+            let begin = || Known {
+                sign_up: SignUp::begin(&shared.known(&view)),
+                due: Instant::now(),
+                asked: None,
+                is_registered: false,
+                fault: None,
+            };
+            let known = all.entry(trunk.name.clone()).or_insert_with(begin);
+            if known.asked.take_if(|asked| asked.elapsed() >= PATIENCE).is_some() {
+                known.note(&trunk.name, Some("does not answer".to_owned()));
+            }
+            let turns = known.asked.is_none() && known.sign_up.has_backup(&shared.known(&view), trunk);
+            if turns || known.due <= Instant::now() {
+                (known.due, known.asked) = (Instant::now() + AGAIN, Some(Instant::now()));
+                ask(&shared, trunk, known, false);
+            }
+        }
+        let faults =
+            all.iter().filter_map(|(trunk, known)| Some(format!("{trunk} {}", known.fault.as_ref()?)));
+        let todo = "its calls may not come in: after 401, 403 or 407 look at the trunk's `auth`, else ask the carrier";
+        shared.cluster.warn("registrations at carriers", faults, todo);
+    }
+}
+
+fn ask(shared: &Arc<Shared>, trunk: &Trunk, known: &mut Known, is_end: bool) {
+    let view = shared.cluster.view();
+    let here = shared.known(&view);
+    let request = known.sign_up.request(&here, trunk, is_end, &shared.settings.product);
+    if let Some(((message, flow), under)) = request.zip(here.lease.epoch) {
+        shared.endpoints.tell(Input::Request { message, flow, under });
+    }
+}
+
+impl Known {
+    fn hear(&mut self, trunk: &str, answer: &Message) {
+        let Some(said) = self.sign_up.answered(answer) else { return };
+        self.asked = None;
+        match said {
+            Said::Prove => self.due = Instant::now(),
+            Said::Registered(seconds) => {
+                self.due = Instant::now() + Duration::from_secs(seconds / 2).max(AGAIN);
+                self.note(trunk, None);
+            }
+            Said::Refused(status) => self.note(trunk, Some(format!("answers {status}"))),
+        }
+    }
+
+    fn note(&mut self, trunk: &str, fault: Option<String>) {
+        let is_registered = fault.is_none();
+        match &fault {
+            Some(fault) => tracing::warn!(trunk, fault, "a carrier does not take our registration"),
+            None if !self.is_registered => tracing::info!(trunk, "registered at a carrier"),
+            None => {}
+        }
+        (self.is_registered, self.fault) = (is_registered, fault);
+        metrics::gauge!("tandem_trunk_registered", "trunk" => trunk.to_owned())
+            .set(f64::from(u8::from(is_registered)));
+    }
+}

@@ -1,0 +1,101 @@
+//! Billing: rate decks, plans, accounts, reservations, the ledger, invoices, fraud detection and CDR feeds.
+
+pub(crate) mod account;
+pub(crate) mod cdr_feed;
+pub(crate) mod cdr_feed_position;
+pub(crate) mod charge;
+pub(crate) mod fraud;
+pub(crate) mod invoice;
+pub(crate) mod issuer;
+pub(crate) mod ledger;
+pub mod money;
+pub(crate) mod month;
+pub(crate) mod plan;
+pub(crate) mod rate_deck;
+pub(crate) mod rate_table;
+pub mod rates;
+pub(crate) mod reservation;
+pub(crate) mod spend_cap;
+pub(crate) mod terms;
+
+use imbl::OrdMap;
+
+use crate::billing::money::Money;
+use crate::calls::{Call, Initiator};
+use crate::config::{Plan, RateTable, Resource};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+use crate::tenants::Usage;
+
+pub use account::{
+    Account, Block, Caller, Correction, EntryKind, Exposure, LedgerEntry, Month, NewEntry, Outlay, Period,
+    Periods, Subscription, Suspicion,
+};
+pub(crate) use charge::nearest_second;
+pub use charge::{Charge, Resold, Turn, WHOLE_TENANT};
+
+/// The replicated tables of billing.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct BillingTables {
+    /// Money of the tenants that pay for calls.
+    pub accounts: OrdMap<TenantId, Account>,
+    /// What calls have cost all tenants together, by currency.
+    pub provider_spend: OrdMap<String, Outlay>,
+    /// Derived: money that is set aside for the calls of each who makes them.
+    pub reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
+    /// The next CDR for each server that is told of them.
+    pub feed_positions: OrdMap<String, u64>,
+}
+
+/// Later than any version of a rate deck.
+const SINCE_MAX: u64 = 1_000_000_000_000_000 - 1;
+
+impl State {
+    /// The versions of a rate deck, the latest first.
+    pub fn rate_tables(&self, deck: &str) -> impl Iterator<Item = &RateTable> {
+        let id = |since| (TenantId::PROVIDER, RateTable::id_of(deck, ClusterTime(since)));
+        let rows = self.config.rate_tables.range(id(0)..id(SINCE_MAX)).rev();
+        rows.map(|(_, table)| &**table)
+    }
+
+    /// Something that stands in plans, and in none of the tenant's, though this needs it.
+    pub fn lacks<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
+        if self.config.plans.is_empty() {
+            return None;
+        }
+        let has = |plan: &Plan, feature: &str| plan.features.iter().any(|sold| sold == feature);
+        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
+        let own = || terms.into_iter().flat_map(|terms| &terms.plans);
+        let is_missing = |feature: &&str| {
+            let sold = self.all_of::<Plan>(TenantId::PROVIDER).any(|plan| has(plan, feature));
+            let mut own = own().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
+            sold && !own.any(|plan| has(plan, feature))
+        };
+        one.features().into_iter().find(is_missing)
+    }
+
+    /// Counts the money of a call, or counts it no longer.
+    pub(crate) fn set_aside(&mut self, call: &Call, sign: i64) {
+        let free_s = call.free_s();
+        if free_s > 0 {
+            let sum = &mut self.tenants.usage.entry(call.tenant).or_default().free_s;
+            *sum = if sign > 0 { sum.saturating_add(free_s) } else { sum.saturating_sub(free_s) };
+        }
+        for (reseller, amount) in call.resale().filter(|(_, amount)| *amount != Money(0)) {
+            let usage = self.tenants.usage.entry(reseller).or_default();
+            usage.reserved = Money(usage.reserved.0.saturating_add(amount.0.saturating_mul(sign)));
+            if *usage == Usage::default() {
+                self.tenants.usage.remove(&reseller);
+            }
+        }
+        for (payer, one) in call.payments().filter(|(_, one)| *one != Exposure::default()) {
+            let usage = self.tenants.usage.entry(call.tenant).or_default();
+            usage.reserved = Money(usage.reserved.0.saturating_add(one.reserved.0.saturating_mul(sign)));
+            let row = (call.tenant, payer.to_owned(), call.initiator(payer));
+            let sum = self.billing.reservations.remove(&row).unwrap_or_default().with(one, sign);
+            if sum != Exposure::default() {
+                self.billing.reservations.insert(row, sum);
+            }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! How far the servers are that are told of CDRs.
+
+use crate::apply::Step;
+use crate::archive::Stream;
+use crate::bounds::invalid;
+use crate::config::{CdrFeed, Resource};
+use crate::ids::TenantId;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+impl State {
+    /// A new one begins with the next CDR; one that is gone is forgotten.
+    pub(crate) fn follow_feeds(&mut self) {
+        let next = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
+        let named: Vec<String> =
+            self.all_of::<CdrFeed>(TenantId::PROVIDER).map(|feed| feed.key().to_owned()).collect();
+        self.billing.feed_positions = named
+            .into_iter()
+            .map(|name| {
+                let known = self.billing.feed_positions.get(&name).copied().unwrap_or(next);
+                (name, known)
+            })
+            .collect();
+    }
+
+    /// A server has taken all CDRs before this one.
+    pub(crate) fn feed_read(&mut self, _step: &mut Step<'_>, feed: &str, next: u64) -> Outcome {
+        let made = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
+        if next > made {
+            return Err(invalid("next", "is not made yet"));
+        }
+        let known = self
+            .billing
+            .feed_positions
+            .get_mut(feed)
+            .ok_or_else(|| Refusal::NoSuch(format!("CDR feed {feed}")))?;
+        *known = next.max(*known);
+        Ok(Reply::Done)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::Cause;
+    use crate::command::Command;
+    use crate::config::ConfigChange;
+    use crate::fixture::*;
+
+    #[test]
+    fn a_feed_begins_with_what_comes_and_never_goes_back() {
+        let mut state = started();
+        state.apply_version = 2;
+        run(&mut state, propose(1, 90, refuse_call(5, Cause::Busy)));
+        let url = "https://billing.example/cdrs".into();
+        let mut feed = CdrFeed { name: "billing".into(), url, ..CdrFeed::default() };
+        feed.complete(None, "", &Told).unwrap();
+        run(&mut state, propose(1, 91, configure(vec![ConfigChange::put("", feed)])));
+        assert_eq!(state.billing.feed_positions["billing"], 1);
+        run(&mut state, propose(1, 92, refuse_call(6, Cause::Busy)));
+        let read = |next| Command::FeedRead { feed: "billing".into(), next };
+        let outcomes = [(93, 2), (94, 1), (95, 3)]
+            .map(|(seq, next)| run(&mut state, propose(1, seq, read(next))).outcomes[0].is_ok());
+        assert_eq!((outcomes, state.billing.feed_positions["billing"]), ([true, true, false], 2));
+        let gone = ConfigChange::remove::<CdrFeed>("", "billing");
+        run(&mut state, propose(1, 96, configure(vec![gone])));
+        assert!(state.billing.feed_positions.is_empty());
+    }
+}

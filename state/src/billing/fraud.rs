@@ -1,0 +1,458 @@
+//! Extensions that do outside what a person hardly does, and a stolen password does: they are told, and then blocked.
+//!
+//! A blocked extension still reaches colleagues and help. Calls that others set off have the same limits, counted apart:
+//! more of them are refused until their window is over, and nobody is blocked for them (decision 0044).
+
+use std::collections::BTreeSet;
+
+use super::reservation::more_by_payer;
+use crate::apply::{Effect, Step};
+use crate::billing::money::Money;
+use crate::billing::{Block, Caller, Exposure, Period, Periods, Suspicion, WHOLE_TENANT};
+use crate::bounds::*;
+use crate::calls::{Attempt, Call, Cause, Initiator};
+use crate::config::{Number, NumberTarget, Pbx};
+use crate::event::EventKind;
+use crate::ids::*;
+use crate::numbers::class::{NumberClass, country};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// No day is longer than this, nor any month than 31 of them and an hour.
+const DAY_MS_MAX: u64 = 26 * 3_600_000;
+const MONTH_MS_MAX: u64 = 31 * 24 * 3_600_000 + 2 * 3_600_000;
+
+/// One figure of a number, and what a change adds to it.
+#[derive(Clone, Copy)]
+struct Gauge {
+    of: Suspicion,
+    before: i64,
+    more: i64,
+    limit: i64,
+}
+
+/// What a change of a call adds for one number that pays.
+struct Growth {
+    payer: String,
+    calls: u32,
+    /// Nobody of the tenant has called them before.
+    countries: BTreeSet<String>,
+    gauges: Vec<Gauge>,
+}
+
+impl Gauge {
+    fn after(self) -> i64 {
+        self.before.saturating_add(self.more)
+    }
+}
+
+impl State {
+    /// Why an extension may call nobody outside.
+    pub fn block_of(&self, tenant: TenantId, number: &str) -> Option<Block> {
+        self.billing.accounts.get(&tenant)?.callers.get(number)?.blocked
+    }
+
+    /// Refuses a change by which the calls that others set off would pass a limit.
+    pub(crate) fn admits_others(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+        let is_others = |payer: &str| call.initiator(payer) == Initiator::Other;
+        if !call.attempts.values().any(|one| one.charge.is_some() && is_others(call.payer(one))) {
+            return Ok(());
+        }
+        for Growth { payer, gauges, .. } in
+            self.growth(Some(former), call).iter().filter(|one| is_others(&one.payer))
+        {
+            if let Some(passed) = gauges.iter().find(|gauge| gauge.after() > gauge.limit) {
+                return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.of.words())));
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts what a change adds, before the tables have it.
+    pub(crate) fn watch_calls(&mut self, step: &mut Step<'_>, call: &Call) {
+        for Growth { payer, calls, countries, gauges } in self.growth(self.calls.active.get(&call.id), call) {
+            let Some(account) = self.billing.accounts.get_mut(&call.tenant) else { return };
+            let known = account.caller_mut(&payer, call.initiator(&payer), step.now);
+            known.calls = known.calls.saturating_add(calls);
+            known.countries = known.countries.saturating_add(count(countries.len()));
+            if call.initiator(&payer) == Initiator::Payer {
+                gauges.into_iter().for_each(|gauge| judge(step, (call.tenant, &payer), known, gauge));
+            }
+            account.countries.extend(countries.into_iter().map(|country| (country, ())));
+        }
+    }
+
+    /// An extension tried to call a number that it may not call.
+    pub(crate) fn watch_barred(&mut self, step: &mut Step<'_>, tenant: TenantId, caller: &str) {
+        let pays = self.tenant(tenant).is_some_and(|config| config.account.is_some());
+        let is_watched = pays && self.extension(tenant, caller).is_some();
+        let Some(account) = self.billing.accounts.get_mut(&tenant).filter(|_| is_watched) else { return };
+        let known = account.caller_mut(caller, Initiator::Payer, step.now);
+        let (before, limit) = (known.barred.into(), BARRED_PER_MINUTE.into());
+        known.barred = known.barred.saturating_add(1);
+        judge(step, (tenant, caller), known, Gauge { of: Suspicion::BarredNumbers, before, more: 1, limit });
+    }
+
+    /// The same by a transfer or an appointment. Usual numbers don't count: a callflow may ring them for a phone that may not call outside.
+    pub(crate) fn watch_barred_attempts(&mut self, step: &mut Step<'_>, call: &Call) {
+        let is_barred =
+            |one: &&Attempt| one.end.as_ref().is_some_and(|end| end.cause == Cause::ClassNotAllowed);
+        for attempt in call.attempts.values().filter(is_barred) {
+            let is_known = self
+                .calls
+                .active
+                .get(&call.id)
+                .is_some_and(|former| former.attempts.contains_key(&attempt.number));
+            let is_usual = NumberClass::USUAL.contains(&NumberClass::of(&attempt.to.number, None, ""));
+            let payer = call.payer(attempt);
+            if !is_known && !is_usual && call.initiator(payer) == Initiator::Payer {
+                self.watch_barred(step, call.tenant, payer);
+            }
+        }
+    }
+
+    /// The PBX that has this extension or number.
+    fn pbx_at(&self, tenant: TenantId, payer: &str) -> Option<&Pbx> {
+        let extension = match self.find::<Number>(tenant, payer).map(|number| &number.to) {
+            Some(NumberTarget::Extension(extension)) => extension,
+            _ => payer,
+        };
+        self.extension(tenant, extension)?.pbx.as_deref()
+    }
+
+    fn growth(&self, former: Option<&Call>, call: &Call) -> Vec<Growth> {
+        let guard = self.tenant(call.tenant).and_then(|config| Some(config.account.as_ref()?.guard));
+        let Some((guard, account)) = guard.zip(self.billing.accounts.get(&call.tenant)) else {
+            return Vec::new();
+        };
+        // One that has ended when the log hears of it was refused, and rang nobody.
+        let is_begun = |attempt: &&Attempt| {
+            let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
+            is_new && attempt.charge.is_some() && attempt.end.is_none()
+        };
+        let of_payer = |(payer, more): (&str, Exposure)| {
+            let guard = self.pbx_at(call.tenant, payer).map_or(guard, |pbx| pbx.guard_within(guard));
+            let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
+            let calls = count(begun.clone().count());
+            let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
+            let countries: BTreeSet<String> =
+                countries.filter(|one| !account.countries.contains_key(one)).collect();
+            let known = account.caller(payer, call.initiator(payer), self.time);
+            let up = self.exposure(call.tenant, payer, call.initiator(payer));
+            let cost = known.hour.spent.0.saturating_add(up.reserved.0);
+            let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE).into();
+            let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES).into();
+            let figures = [
+                (Suspicion::ManyCalls, known.calls.into(), calls.into(), Some(calls_max)),
+                (
+                    Suspicion::NewCountries,
+                    known.countries.into(),
+                    count(countries.len()).into(),
+                    Some(countries_max),
+                ),
+                (Suspicion::CallsAtOnce, up.calls, more.calls, guard.calls_at_once.map(i64::from)),
+                (Suspicion::HighCost, cost, more.reserved.0, guard.cost_per_hour.map(|limit| limit.0)),
+            ];
+            let gauges = figures
+                .into_iter()
+                .filter_map(|(of, before, more, limit)| Some(Gauge { of, before, more, limit: limit? }));
+            let gauges: Vec<Gauge> = gauges.filter(|gauge| gauge.more > 0).collect();
+            (!gauges.is_empty()).then(|| Growth { payer: payer.to_owned(), calls, countries, gauges })
+        };
+        let payers = more_by_payer(former, call).into_iter().filter(|(payer, _)| *payer != WHOLE_TENANT);
+        payers.filter_map(of_payer).collect()
+    }
+
+    pub(crate) fn lift_block(&mut self, step: &mut Step<'_>, tenant: TenantId, number: &str) -> Outcome {
+        let name = self.tenant(tenant).map(|config| config.name.clone());
+        let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
+        if self.block_of(tenant, number).is_none() {
+            return Err(Refusal::NoSuch(format!("block of extension {name}/{}", shown(number))));
+        }
+        let known =
+            self.billing.accounts.get_mut(&tenant).and_then(|account| account.callers.get_mut(number));
+        // What it spent today stays.
+        known.into_iter().for_each(|known| *known = Caller { spent: known.spent, ..Caller::default() });
+        step.event(Some(tenant), EventKind::ExtensionUnblocked(number.to_owned()));
+        step.effects.push(Effect::Audit(format!("lift block of extension {name}/{number}")));
+        Ok(Reply::Done)
+    }
+
+    /// Those whose time has not come stay as they are: two may propose the same.
+    pub(crate) fn open_periods(&mut self, step: &mut Step<'_>, periods: &[Periods]) -> Outcome {
+        let now = step.now;
+        let fits = |ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
+        if !periods.iter().all(|one| fits(one.day_ends, DAY_MS_MAX) && fits(one.month_ends, MONTH_MS_MAX)) {
+            return Err(invalid("periods", "end before now, or last too long"));
+        }
+        for Periods { tenant, day_ends, month_ends, month_begins } in periods {
+            let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
+            if account.day.ends <= now && account.day.ends > ClusterTime(0) {
+                for callers in [&mut account.callers, &mut account.led_on] {
+                    let kept = callers.iter().filter(|(_, one)| one.blocked.is_some() || one.hour.ends > now);
+                    let anew = |one: &Caller| Caller { spent: Money(0), countries: 0, ..*one };
+                    *callers = kept.map(|(number, one)| (number.clone(), anew(one))).collect();
+                }
+            }
+            account.day.turn(now, *day_ends);
+            let (begun, ends) = (account.month_begins, account.month.ends);
+            if ends <= now {
+                account.month_begins = *month_begins;
+            }
+            account.month.turn(now, *month_ends);
+            if ends <= now && begun > ClusterTime(0) {
+                self.close_month(*tenant, begun, ends);
+            }
+        }
+        Ok(Reply::Done)
+    }
+}
+
+/// Warns when a figure reaches half of its limit, and blocks when it reaches the limit.
+fn judge(step: &mut Step<'_>, (tenant, number): (TenantId, &str), known: &mut Caller, gauge: Gauge) {
+    let half = gauge.limit - gauge.limit / 2;
+    if gauge.after() >= gauge.limit && known.blocked.is_none() {
+        known.blocked = Some(Block { since: step.now, why: gauge.of });
+        step.event(Some(tenant), EventKind::ExtensionBlocked(number.to_owned(), gauge.of));
+    } else if gauge.before < half && gauge.after() >= half {
+        step.event(Some(tenant), EventKind::ExtensionSuspected(number.to_owned(), gauge.of));
+    }
+}
+
+fn count(items: usize) -> u32 {
+    u32::try_from(items).unwrap_or(u32::MAX)
+}
+
+impl Period {
+    /// The next one begins if this one is over. What was spent before the first one was opened counts in that.
+    fn turn(&mut self, now: ClusterTime, ends: ClusterTime) {
+        if self.ends <= now {
+            let spent = if self.ends == ClusterTime(0) { self.spent } else { Money(0) };
+            *self = Period { ends, spent };
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::AttemptEnd;
+    use crate::calls::CallChange;
+    use crate::calls::CallDirection;
+    use crate::command::Command;
+    use crate::fixture::*;
+
+    const ACME: TenantId = TenantId(1);
+
+    /// 101 calls these numbers, one after the other. What was said of it, and how many calls there were.
+    fn calls(state: &mut State, numbers: impl Iterator<Item = String>) -> (Vec<&'static str>, usize) {
+        let (mut told, mut made) = (Vec::new(), 0);
+        for (number, id) in numbers.zip(1_000..) {
+            let attempt = paid_attempt(state, &number, 1);
+            let created = run_at(state, 10_000, propose(1, id, create_paid(id, attempt)));
+            made += usize::from(created.outcomes[0].is_ok());
+            let ended =
+                run_at(state, 10_000, propose(1, 10_000 + id, end_call(id.into(), CallChange::default())));
+            let events = created.events.iter().chain(&ended.events).map(|event| event.kind.name());
+            told.extend(events.filter(|name| name.starts_with("extension.")));
+        }
+        (told, made)
+    }
+
+    #[test]
+    fn many_calls_in_a_minute_warn_and_then_block_until_that_is_lifted() {
+        let mut state = paying("100.00");
+        let (told, made) = calls(&mut state, (0..40).map(|n| format!("+4930{n:04}")));
+        assert_eq!((told, made), (vec!["extension.suspected", "extension.blocked"], 30));
+        let why = state.block_of(ACME, "101").map(|block| block.why);
+        assert_eq!((why, state.block_of(ACME, "102")), (Some(Suspicion::ManyCalls), None));
+        let again = paid_attempt(&state, "+4930", 1);
+        let refused = run_at(&mut state, 10_000, propose(1, 89, create_paid(9, again))).outcomes;
+        assert_eq!(refused, [Err(Refusal::ExtensionBlocked("101".into()))]);
+        // Colleagues are no matter of money.
+        assert!(run(&mut state, propose(1, 90, create_call(1))).outcomes[0].is_ok());
+        let lift = |seq| propose(1, seq, Command::LiftBlock { tenant: ACME, number: "101".into() });
+        assert_eq!(run(&mut state, lift(91)).events[0].kind.name(), "extension.unblocked");
+        assert_eq!(state.block_of(ACME, "101"), None);
+        assert!(matches!(run(&mut state, lift(92)).outcomes[0], Err(Refusal::NoSuch(_))));
+    }
+
+    #[test]
+    fn countries_that_nobody_called_before_block_too() {
+        let mut state = paying("100.00");
+        let codes = [40, 41, 43, 44, 45, 46, 47, 48, 49, 420, 421, 423];
+        let (told, made) = calls(&mut state, codes.iter().map(|code| format!("+{code}5550123")));
+        assert_eq!((told, made), (vec!["extension.suspected", "extension.blocked"], 10));
+    }
+
+    #[test]
+    fn who_tries_numbers_that_he_may_not_call_is_blocked() {
+        let mut state = paying("100.00");
+        let mut told = Vec::new();
+        for id in 1..=12 {
+            let applied =
+                run(&mut state, propose(1, 100 + id, refuse_call(id.into(), Cause::ClassNotAllowed)));
+            told.extend(
+                applied.events.iter().map(|event| event.kind.name()).filter(|name| name.starts_with("ext")),
+            );
+        }
+        assert_eq!(told, ["extension.suspected", "extension.blocked"]);
+    }
+
+    #[test]
+    fn a_day_is_over_when_the_log_says_so_and_blocks_outlive_it() {
+        let mut state = paying("100.00");
+        let open = |day: u64, month: u64| Command::OpenPeriods {
+            periods: vec![Periods {
+                tenant: ACME,
+                day_ends: ClusterTime(day),
+                month_ends: ClusterTime(month),
+                month_begins: ClusterTime(1),
+            }],
+        };
+        let spent = |state: &State| {
+            let account = &state.billing.accounts[&ACME];
+            [account.day.spent.0, account.month.spent.0, account.callers["101"].spent.0]
+                .map(|micros| micros / 100_000)
+        };
+        let attempt = paid_attempt(&state, "+4930", 60);
+        let answered = Attempt { answer: Some(ClusterTime(10_000)), ..attempt.clone() };
+        run_at(&mut state, 10_000, propose(1, 80, create_paid(5, attempt)));
+        let change = CallChange { attempts: vec![answered], ..CallChange::default() };
+        run_at(&mut state, 20_000, propose(1, 81, end_call(5, change)));
+        assert_eq!(spent(&state), [1, 1, 1]);
+        run(&mut state, propose(1, 82, open(30_000, 90_000)));
+        assert_eq!(spent(&state), [1, 1, 1], "the first one has what was before it");
+        (0..12).for_each(|id| {
+            run(&mut state, propose(1, 100 + id, refuse_call((50 + id).into(), Cause::ClassNotAllowed)));
+        });
+        run_at(&mut state, 40_000, propose(1, 83, open(50_000, 90_000)));
+        assert_eq!(spent(&state), [0, 1, 0]);
+        assert!(state.block_of(ACME, "101").is_some());
+        assert_eq!(
+            state.billing.accounts[&ACME].callers["101"].hour.spent,
+            Money(100_000),
+            "its hour goes on"
+        );
+        // Another node's word of the same day comes late.
+        run_at(&mut state, 41_000, propose(1, 84, open(50_001, 90_000)));
+        assert_eq!(state.billing.accounts[&ACME].day.ends, ClusterTime(50_000));
+        assert!(run(&mut state, propose(1, 85, open(41_000, 90_000))).outcomes[0].is_err());
+    }
+
+    fn guarded(guard: &str) -> State {
+        let mut state = paying("100.00");
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.account.as_mut().unwrap().guard = serde_json::from_str(guard).unwrap();
+        run(&mut state, propose(1, 70, configure(vec![crate::config::ConfigChange::tenant(config)])));
+        state
+    }
+
+    /// The events of the guard that a command brings; `None`: it is refused.
+    fn alerts(state: &mut State, at: u64, command: Command) -> Option<String> {
+        let applied = run_at(state, at, propose(1, state.position + 500, command));
+        let names = applied.events.iter().filter_map(|event| event.kind.name().strip_prefix("extension."));
+        applied.outcomes[0].is_ok().then(|| names.collect())
+    }
+
+    #[test]
+    fn calls_at_once_and_their_cost_warn_and_then_block() {
+        for (guard, why) in [
+            (r#"{"calls_at_once":4}"#, Suspicion::CallsAtOnce),
+            (r#"{"cost_per_hour":"0.40"}"#, Suspicion::HighCost),
+        ] {
+            let mut state = guarded(guard);
+            let unanswered = calls(&mut state, (0..8).map(|n| format!("+4930{n}")));
+            assert_eq!(unanswered, (vec![], 8), "calls that are over and cost nothing don't count");
+            let one = paid_attempt(&state, "+4930", 60);
+            let told: Vec<_> =
+                (1..=5).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
+            assert_eq!(told, ["", "suspected", "", "blocked"]);
+            assert_eq!(state.block_of(ACME, "101").map(|block| block.why), Some(why));
+        }
+    }
+
+    #[test]
+    fn cost_counts_for_an_hour_and_while_a_call_goes_on() {
+        for (later, expected) in [(20_000, ["suspected", "blocked"]), (3_700_000, ["", "suspected"])] {
+            let mut state = guarded(r#"{"cost_per_hour":"0.40"}"#);
+            let one = Attempt { answer: Some(ClusterTime(10_000)), ..paid_attempt(&state, "+4930", 60) };
+            alerts(&mut state, 10_000, create_paid(1, one.clone()));
+            alerts(&mut state, 15_000, end_call(1, CallChange::default()));
+            let change = CallChange { paid_s: [(1, 180)].into(), ..CallChange::default() };
+            let longer = Command::Checkpoint { call: CallId(3), epoch: CallEpoch(1), change };
+            assert_eq!(
+                [create_paid(3, one), longer].map(|one| alerts(&mut state, later, one).unwrap()),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn calls_that_strangers_set_off_are_refused_at_the_limit_and_block_nobody() {
+        for (guard, passes_later) in [
+            (r#"{"calls_per_minute":3}"#, true),
+            (r#"{"new_countries":3}"#, false),
+            (r#"{"calls_at_once":3}"#, false),
+            (r#"{"cost_per_hour":"0.30"}"#, false),
+        ] {
+            let mut state = guarded(guard);
+            let mut forwarded = |at, id: u64| {
+                let one =
+                    Attempt { by: Some(party("101")), ..paid_attempt(&state, &format!("+4{id}555"), 60) };
+                let mut create = create_paid(id, one);
+                let Command::CreateCall { call, .. } = &mut create else { unreachable!("it makes a call") };
+                (call.direction, call.from) = (CallDirection::Inbound, party("+33123"));
+                alerts(&mut state, at, create)
+            };
+            assert_eq!(
+                (3..=7).filter_map(|id| forwarded(10_000, id)).collect::<Vec<_>>(),
+                [""; 3],
+                "{guard}"
+            );
+            assert_eq!(forwarded(80_000, 8).is_some(), passes_later, "{guard}");
+            let own = create_paid(9, paid_attempt(&state, "+4930", 60));
+            assert_eq!(alerts(&mut state, 80_000, own).as_deref(), Some(""), "{guard}");
+        }
+    }
+
+    #[test]
+    fn a_colleague_has_nobody_blocked_by_calling_his_forward() {
+        let mut state = guarded(r#"{"calls_per_minute":3}"#);
+        let one = Attempt { by: Some(party("102")), ..paid_attempt(&state, "+4930", 60) };
+        let told: Vec<_> =
+            (3..=7).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
+        assert_eq!(told, [""; 3]);
+    }
+
+    #[test]
+    fn a_pbx_begins_more_calls_by_its_channels_or_its_own_guard() {
+        for (pbx, most) in [
+            (r#"{"channels":2}"#, 30),
+            (r#"{"channels":20}"#, 60),
+            (r#"{"guard":{"calls_per_minute":45}}"#, 45),
+        ] {
+            let mut state = paying("100.00");
+            let pbx = serde_json::from_str(pbx).unwrap();
+            state.put_resource(ACME, crate::config::Extension { pbx, ..extension("101") });
+            assert_eq!(calls(&mut state, (0..70).map(|n| format!("+4930{n:04}"))).1, most);
+        }
+    }
+
+    #[test]
+    fn dear_numbers_that_are_tried_by_transfers_count_once_each() {
+        for (to, tries, is_blocked) in
+            [("+881631000000", 9, false), ("+881631000000", 10, true), ("+4930123", 10, false)]
+        {
+            let mut state = paying("100.00");
+            let end = Some(AttemptEnd { at: ClusterTime(10_000), cause: Cause::ClassNotAllowed });
+            let barred = |number: u32| Attempt { to: party(to), end: end.clone(), ..attempt(number + 2) };
+            let change =
+                |tries| CallChange { attempts: (0..tries).map(barred).collect(), ..CallChange::default() };
+            for command in [create_call(1), checkpoint(1, change(5)), end_call(1, change(tries))] {
+                alerts(&mut state, 10_000, command).unwrap();
+            }
+            assert_eq!(state.block_of(ACME, "101").is_some(), is_blocked, "{to}, {tries} times");
+        }
+    }
+}

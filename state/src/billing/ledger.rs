@@ -1,0 +1,209 @@
+//! The ledger: each change of a balance is an entry, and nothing else changes one.
+
+use crate::apply::{Effect, Step};
+use crate::billing::money::Money;
+use crate::billing::{Account, Correction, EntryKind, LedgerEntry, NewEntry};
+use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, at_most, invalid, some_at_most};
+use crate::event::EventKind;
+use crate::ids::*;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+impl State {
+    /// The opening balance counts once, when the account is made.
+    pub(crate) fn open_account(&mut self, step: &mut Step<'_>, tenant: TenantId) {
+        let Some(terms) = self.tenant(tenant).and_then(|config| config.account.as_deref()) else { return };
+        let amount = terms.balance;
+        if !self.billing.accounts.contains_key(&tenant) {
+            self.billing.accounts.insert(tenant, Account::default());
+            let (cdr, reason) = Default::default();
+            self.enter(step, tenant, NewEntry { kind: EntryKind::Opening, amount, cdr, reason });
+        }
+    }
+
+    /// What somebody asks for by hand. Nobody takes what calls that are up may need.
+    pub(crate) fn enter_by_hand(
+        &mut self,
+        step: &mut Step<'_>,
+        tenant: TenantId,
+        asked: &NewEntry,
+    ) -> Outcome {
+        let name = self.tenant(tenant).map(|config| config.name.clone());
+        let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
+        let account =
+            self.billing.accounts.get(&tenant).ok_or_else(|| Refusal::NoSuch(format!("account {name}")))?;
+        let fits = match asked.kind {
+            EntryKind::TopUp | EntryKind::Refund => asked.amount > Money(0),
+            EntryKind::Adjustment => asked.amount != Money(0),
+            EntryKind::Opening | EntryKind::Call | EntryKind::Invoice => {
+                return Err(invalid(
+                    "kind",
+                    "is written by the switch itself: say top_up, refund or adjustment",
+                ));
+            }
+        };
+        if !fits {
+            return Err(invalid("amount", format!("can't be {}", asked.amount)));
+        }
+        some_at_most("reason", &asked.reason, ACTION_MAX)?;
+        at_most("cdr", &asked.cdr, ACTION_MAX)?;
+        if account.balance.0.checked_add(asked.amount.0).is_none() {
+            return Err(invalid("amount", "is more than an account can have"));
+        }
+        if asked.amount < Money(0) && self.funds(tenant).0 < asked.amount.0.saturating_neg() {
+            return Err(Refusal::NoCredit);
+        }
+        let (number, balance) = self.enter(step, tenant, asked.clone());
+        step.effects.push(Effect::Audit(format!("enter {} into account {name}", asked.amount)));
+        Ok(Reply::Entered(number, balance))
+    }
+
+    /// Calls have other prices now. Whoever asks for it again, or at the same time, is refused: he did not know of the first.
+    pub(crate) fn rerate(
+        &mut self,
+        step: &mut Step<'_>,
+        tenant: TenantId,
+        after: u64,
+        corrections: &[Correction],
+        reason: &str,
+    ) -> Outcome {
+        let name = self.tenant(tenant).map(|config| config.name.clone());
+        let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
+        let account =
+            self.billing.accounts.get(&tenant).ok_or_else(|| Refusal::NoSuch(format!("account {name}")))?;
+        if account.corrected != after {
+            return Err(Refusal::Exists(format!("a later correction of the calls of {name}")));
+        }
+        if corrections.is_empty() || corrections.len() > CORRECTIONS_MAX {
+            return Err(invalid("corrections", format!("are not 1 to {CORRECTIONS_MAX}")));
+        }
+        some_at_most("reason", reason, ACTION_MAX)?;
+        let reseller = self.reseller(tenant);
+        for Correction { payer, cdr, amount } in corrections {
+            some_at_most("cdr", cdr, ACTION_MAX)?;
+            let balance = self.billing.accounts.get(payer).map(|account| account.balance);
+            let balance = balance.filter(|_| *payer == tenant || Some(*payer) == reseller);
+            let balance = balance.ok_or_else(|| invalid("payer", "does not pay for these calls"))?;
+            if *amount == Money(0) || balance.0.checked_add(amount.0).is_none() {
+                return Err(invalid("amount", format!("can't be {amount}")));
+            }
+        }
+        for Correction { payer, cdr, amount } in corrections {
+            let (cdr, reason) = (cdr.clone(), reason.to_owned());
+            self.enter(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
+        }
+        self.billing.accounts.entry(tenant).or_default().corrected = after.saturating_add(1);
+        // A resold call has a correction at each level.
+        let calls = corrections.chunk_by(|one, next| one.cdr == next.cdr).count();
+        step.effects.push(Effect::Audit(format!("rate {calls} calls of tenant {name} anew")));
+        Ok(Reply::Done)
+    }
+
+    /// Gives the entry's number, and what there is since then.
+    pub(crate) fn enter(&mut self, step: &mut Step<'_>, tenant: TenantId, entry: NewEntry) -> (u64, Money) {
+        let warn_below = self.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below);
+        let account = self.billing.accounts.entry(tenant).or_default();
+        let former = account.balance;
+        account.balance = Money(former.0.saturating_add(entry.amount.0));
+        account.entries = account.entries.saturating_add(1);
+        let (number, balance) = (account.entries, account.balance);
+        if warn_below.is_some_and(|line| balance < line && (former >= line || number == 1)) {
+            step.event(Some(tenant), EventKind::AccountLow(balance));
+        }
+        let author = step.principal.clone();
+        let entry = LedgerEntry { tenant, number, at: step.now, entry, balance, author };
+        step.effects.push(Effect::Entry(Box::new(entry)));
+        (number, balance)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::archive::Fact;
+    use crate::command::Command;
+    use crate::fixture::*;
+
+    const ACME: TenantId = TenantId(1);
+
+    fn by_hand(kind: EntryKind, amount: &str) -> Command {
+        let (amount, reason) = (amount.parse().unwrap(), "paid by bank".to_owned());
+        Command::Enter { tenant: ACME, entry: NewEntry { kind, amount, cdr: String::new(), reason } }
+    }
+
+    #[test]
+    fn each_change_of_a_balance_is_an_entry_with_its_author() {
+        let mut state = paying("1.00");
+        let applied = run(&mut state, propose(1, 90, by_hand(EntryKind::TopUp, "25.50")));
+        assert_eq!(applied.outcomes, [Ok(Reply::Entered(2, Money(26_500_000)))]);
+        let entries = ledger(&applied);
+        assert_eq!(
+            (entries.len(), entries[0].number, &entries[0].author),
+            (1, 2, &propose(1, 1, Command::Tick).principal)
+        );
+        let applied = run(&mut state, propose(1, 91, by_hand(EntryKind::Adjustment, "-0.000001")));
+        assert_eq!(applied.outcomes, [Ok(Reply::Entered(3, Money(26_499_999)))]);
+        assert!(applied.archive.iter().any(|archived| matches!(archived.record.fact, Fact::Audit(_))));
+    }
+
+    #[test]
+    fn odd_entries_are_refused_and_nobody_takes_what_is_not_there() {
+        let mut state = paying("1.00");
+        for (seq, (kind, amount)) in [
+            (EntryKind::TopUp, "0"),
+            (EntryKind::TopUp, "-1"),
+            (EntryKind::Refund, "0"),
+            (EntryKind::Adjustment, "0"),
+            (EntryKind::Opening, "1"),
+            (EntryKind::Call, "1"),
+            (EntryKind::TopUp, "9223372036854.775807"),
+        ]
+        .into_iter()
+        .enumerate()
+        {
+            let outcome = &run(&mut state, propose(1, 90 + seq as u64, by_hand(kind, amount))).outcomes[0];
+            assert!(matches!(outcome, Err(Refusal::Invalid { .. })), "{kind:?} {amount}: {outcome:?}");
+        }
+        let applied = run(&mut state, propose(1, 99, by_hand(EntryKind::Adjustment, "-1.000001")));
+        assert_eq!(applied.outcomes, [Err(Refusal::NoCredit)]);
+        assert_eq!(state.billing.accounts[&ACME].balance, Money(1_000_000));
+    }
+
+    #[test]
+    fn a_call_that_is_rated_anew_changes_the_balance_by_the_difference_once() {
+        let mut state = paying("0.10");
+        let correction = Correction { payer: ACME, cdr: "1-1".into(), amount: Money(-250_000) };
+        let anew = |after| Command::Rerate {
+            tenant: ACME,
+            after,
+            corrections: vec![correction.clone()],
+            reason: "a new list".into(),
+        };
+        let done = run(&mut state, propose(1, 90, anew(0)));
+        assert_eq!((&done.outcomes[..], ledger(&done).len()), (&[Ok(Reply::Done)][..], 1));
+        // It is owed, whatever is left.
+        assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000));
+        let again = run(&mut state, propose(1, 91, anew(0)));
+        assert!(matches!(again.outcomes[0], Err(Refusal::Exists(_))), "{again:?}");
+        let stranger = Correction { payer: TenantId(2), ..correction.clone() };
+        let (tenant, reason) = (ACME, "a new list".to_owned());
+        let wrong =
+            Command::Rerate { tenant, after: 1, corrections: vec![correction.clone(), stranger], reason };
+        assert!(run(&mut state, propose(1, 92, wrong)).outcomes[0].is_err());
+        assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000), "all or none");
+    }
+
+    #[test]
+    fn who_wants_to_be_warned_is_once_when_the_balance_passes_the_line() {
+        let mut state = paying("1.00");
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.account.as_mut().unwrap().warn_below = Some(Money(500_000));
+        run(&mut state, propose(1, 80, configure(vec![crate::config::ConfigChange::tenant(config)])));
+        let told: Vec<usize> = [(90, "-0.40"), (91, "-0.20"), (92, "-0.10"), (93, "1"), (94, "-1")]
+            .map(|(seq, amount)| {
+                run(&mut state, propose(1, seq, by_hand(EntryKind::Adjustment, amount))).events.len()
+            })
+            .to_vec();
+        assert_eq!(told, [0, 1, 0, 0, 1]);
+    }
+}

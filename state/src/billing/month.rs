@@ -1,0 +1,309 @@
+//! What a tenant pays by the month: plans, each for as long as it was had; and the invoice, which is written once.
+
+use crate::apply::{Effect, Step};
+use crate::billing::money::Money;
+use crate::billing::{EntryKind, Month, NewEntry, Subscription};
+use crate::config::{Invoice, Mail, Plan};
+use crate::ids::*;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// Months of an account that wait for their invoice; later ones go with the last of them.
+const CLOSED_MAX: usize = 24;
+
+impl State {
+    /// The tenant's plans are as its configuration says, from now on.
+    pub(crate) fn subscribe(&mut self, step: &Step<'_>, tenant: TenantId) {
+        let plans = self.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
+        let wanted: Vec<(String, Money)> =
+            plans.into_iter().flatten().map(|name| self.priced(name)).collect();
+        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
+        for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
+            if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
+                had.until = Some(step.now);
+            }
+        }
+        for (plan, monthly) in wanted {
+            let has = |had: &Subscription| had.plan == plan && had.until.is_none();
+            if !account.subscriptions.iter().any(has) {
+                account.subscriptions.push(Subscription { plan, monthly, since: step.now, until: None });
+            }
+        }
+    }
+
+    fn priced(&self, name: &str) -> (String, Money) {
+        let plan = self.find::<Plan>(TenantId::PROVIDER, name);
+        (name.to_owned(), plan.map_or(Money(0), |plan| plan.monthly))
+    }
+
+    /// Free seconds of an account in a month, and to which numbers.
+    pub(crate) fn free_plan(&self, tenant: TenantId) -> Option<&Plan> {
+        let terms = self.tenant(tenant)?.account.as_deref()?;
+        let mut plans = terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
+        plans.find(|plan| plan.free_minutes > 0)
+    }
+
+    /// Free seconds that are left this month for calls to numbers of this class.
+    pub fn free_left(&self, tenant: TenantId, class: crate::NumberClass) -> u32 {
+        let Some(plan) = self.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
+            return 0;
+        };
+        let used = self.billing.accounts.get(&tenant).map_or(0, |account| account.free_s);
+        let reserved = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.free_s);
+        (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
+    }
+
+    /// Why a tenant's account can't go yet, with the tenant or alone, or change its currency: money or an invoice would be lost.
+    pub(crate) fn unsettled(&self, tenant: TenantId) -> Option<String> {
+        let account = self.billing.accounts.get(&tenant)?;
+        if account.balance != Money(0) {
+            return Some(format!("has {} in its account: put that to zero first", account.balance));
+        }
+        if self.tenants.usage.get(&tenant).is_some_and(|usage| usage.reserved != Money(0) || usage.free_s > 0)
+        {
+            return Some("pays for calls that are up: wait until they have ended".to_owned());
+        }
+        let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
+        let is_used =
+            account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
+        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take `invoices` away";
+        (gets_invoices && (is_used || !account.closed.is_empty())).then(|| why.to_owned())
+    }
+
+    /// A month is over: it waits for its invoice. The next one begins with the plans that are had, at their present prices.
+    pub(crate) fn close_month(&mut self, tenant: TenantId, from: ClusterTime, until: ClusterTime) {
+        let had = self
+            .billing
+            .accounts
+            .get(&tenant)
+            .map(|account| account.subscriptions.clone())
+            .unwrap_or_default();
+        let go_on = had.iter().filter(|one| one.until.is_none());
+        let go_on: Vec<Subscription> = go_on
+            .map(|one| Subscription { since: until, monthly: self.priced(&one.plan).1, ..one.clone() })
+            .collect();
+        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
+        (account.subscriptions, account.free_s) = (go_on, 0);
+        if account.closed.len() < CLOSED_MAX {
+            account.closed.push(Month { from, until, subscriptions: had });
+        }
+    }
+
+    /// Writes the invoice of a month that is over, with the next number, and takes what its plans cost. Without a document there is
+    /// none: nothing was used. Asked again, it is refused.
+    pub(crate) fn invoice(
+        &mut self,
+        step: &mut Step<'_>,
+        tenant: TenantId,
+        until: ClusterTime,
+        document: Option<FileHash>,
+        usage: Money,
+    ) -> Outcome {
+        let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
+        let account = self.billing.accounts.get_mut(&tenant).ok_or_else(none)?;
+        let at = account.closed.iter().position(|month| month.until == until).ok_or_else(none)?;
+        let month = account.closed.remove(at);
+        let plans = month.cost();
+        let mut reason = "plans".to_owned();
+        if let Some(document) = document {
+            let last = self.config.invoices.get_max().and_then(|((_, number), _)| number.parse::<u64>().ok());
+            let number = Invoice::number(last.unwrap_or(0).saturating_add(1));
+            let currency = self.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
+            let total = Money(usage.0.saturating_add(plans.0));
+            let invoice = Invoice {
+                number: number.clone(),
+                tenant,
+                from: month.from,
+                until,
+                total,
+                currency,
+                document,
+                made: step.now,
+            };
+            self.put_resource(TenantId::PROVIDER, invoice);
+            self.mail_invoice(tenant, &number);
+            reason = format!("invoice {number}");
+            step.effects.push(Effect::Audit(format!("write {reason}")));
+        }
+        if plans > Money(0) {
+            let (kind, amount) = (EntryKind::Invoice, Money(plans.0.saturating_neg()));
+            self.enter(step, tenant, NewEntry { kind, amount, cdr: String::new(), reason });
+        }
+        Ok(Reply::Done)
+    }
+
+    fn mail_invoice(&mut self, tenant: TenantId, number: &str) {
+        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
+        let to = terms.and_then(|terms| terms.invoices.as_ref()).map(|invoices| invoices.email.clone());
+        if let Some(to) = to.filter(|to| !to.is_empty()) {
+            self.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::billing::Periods;
+    use crate::calls::Attempt;
+    use crate::calls::CallChange;
+    use crate::command::{Command, Proposal};
+    use crate::config::{Billing, ConfigChange, Issuer};
+    use crate::fixture::*;
+
+    const ACME: TenantId = TenantId(1);
+    const DAY: u64 = 24 * 3_600_000;
+
+    fn plan(name: &str, monthly: &str, free_minutes: u32) -> ConfigChange {
+        let (name, currency, monthly) = (name.into(), "GBP".into(), monthly.parse().unwrap());
+        let free_classes = vec![crate::NumberClass::International];
+        ConfigChange::put("", Plan { name, currency, monthly, free_minutes, free_classes, ..Plan::default() })
+    }
+
+    fn with_plans(state: &mut State, stamp: u64, plans: &[&str]) {
+        let mut config = state.tenant(ACME).unwrap().clone();
+        let terms = config.account.as_mut().unwrap();
+        terms.plans = plans.iter().map(|plan| (*plan).to_owned()).collect();
+        let (issuer, email) = ("us".into(), "books@acme.example".into());
+        terms.invoices = Some(Billing { issuer, email, ..Billing::default() });
+        let seq = state.position + 500;
+        let changed = run_at(state, stamp, propose(1, seq, configure(vec![ConfigChange::tenant(config)])));
+        changed.outcomes[0].clone().unwrap();
+    }
+
+    fn open(state: &mut State, begins: u64, ends: u64) {
+        let periods = vec![Periods {
+            tenant: ACME,
+            day_ends: ClusterTime(state.time.0.max(begins) + DAY),
+            month_ends: ClusterTime(ends),
+            month_begins: ClusterTime(begins),
+        }];
+        let seq = state.position + 500;
+        let opened = run_at(state, begins, propose(1, seq, Command::OpenPeriods { periods }));
+        opened.outcomes[0].clone().unwrap();
+    }
+
+    /// An account with these plans in prices for a month, in a month of ten days that begins at once.
+    fn state() -> State {
+        let mut state = paying("100.00");
+        let issuer = Issuer { name: "us".into(), address: vec!["We".into()], foot: String::new() };
+        let changes = vec![plan("basic", "10.00", 1), plan("fax", "3.00", 0), ConfigChange::put("", issuer)];
+        run(&mut state, propose(1, 61, configure(changes))).outcomes[0].clone().unwrap();
+        with_plans(&mut state, 0, &["basic"]);
+        open(&mut state, 1_000, 1_000 + 10 * DAY);
+        state
+    }
+
+    fn invoice(seq: u64, until: u64, usage: i64) -> Proposal {
+        let (until, document) = (ClusterTime(until), Some(FileHash([7; 32])));
+        propose(1, seq, Command::Invoice { tenant: ACME, until, document, usage: Money(usage) })
+    }
+
+    #[test]
+    fn each_plan_is_paid_once_for_as_long_as_it_was_had_and_invoices_have_no_gaps() {
+        let mut state = state();
+        let day = |day: u64| 1_000 + day * DAY;
+        with_plans(&mut state, day(5), &["basic", "fax"]);
+        with_plans(&mut state, day(8), &["fax"]);
+        assert!(run(&mut state, invoice(900, day(10), 0)).outcomes[0].is_err(), "the month is not over");
+        open(&mut state, day(10), day(20));
+        let applied = run(&mut state, invoice(901, day(10), 500_000));
+        // 8 days of 10.00, and 5 of 3.00.
+        assert_eq!(ledger(&applied)[0].entry.amount.to_string(), "-9.50");
+        assert!(run(&mut state, invoice(902, day(10), 0)).outcomes[0].is_err(), "it is written once");
+        open(&mut state, day(20), day(30));
+        run(&mut state, invoice(903, day(20), 0));
+        let written: Vec<(String, String)> = (state.all_of::<Invoice>(TenantId::PROVIDER))
+            .map(|invoice| (invoice.number.clone(), invoice.total.to_string()))
+            .collect();
+        let expected = [("00000001", "10.00"), ("00000002", "3.00")];
+        assert_eq!(written, expected.map(|(number, total)| (number.to_owned(), total.to_owned())));
+        assert_eq!(state.billing.accounts[&ACME].balance.to_string(), "87.50");
+        assert_eq!(state.all_of::<Mail>(ACME).count(), 2);
+    }
+
+    fn refusal(state: &mut State, change: ConfigChange) -> Option<String> {
+        let seq = state.position + 500;
+        let outcome = run(state, propose(1, seq, configure(vec![change]))).outcomes.remove(0);
+        outcome.err().map(|refusal| refusal.to_string())
+    }
+
+    #[test]
+    fn a_plan_keeps_the_currency_of_its_tenants() {
+        let mut state = state();
+        let in_yen = |name: &str| {
+            ConfigChange::put("", Plan { name: name.into(), currency: "JPY".into(), ..Plan::default() })
+        };
+        assert!(refusal(&mut state, in_yen("basic")).unwrap().contains("tenant acme, who pays by it"));
+        assert_eq!(refusal(&mut state, in_yen("fax")), None, "nobody has it");
+    }
+
+    #[test]
+    fn the_currency_stays_while_a_plan_waits_for_its_invoice() {
+        let mut state = state();
+        state.billing.accounts.get_mut(&ACME).unwrap().balance = Money(0);
+        let deck =
+            crate::config::RateDeck { name: "yen".into(), currency: "JPY".into(), ..Default::default() };
+        assert_eq!(refusal(&mut state, ConfigChange::put("", deck)), None);
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.currency = "JPY".into();
+        let terms = config.account.as_mut().unwrap();
+        (terms.rate_deck, terms.plans) = ("yen".into(), Vec::new());
+        let told = refusal(&mut state, ConfigChange::tenant(config)).unwrap();
+        assert!(told.contains("currency") && told.contains("on no invoice yet"), "{told}");
+    }
+
+    #[test]
+    fn neither_a_tenant_nor_its_account_goes_before_its_money_and_its_last_invoice() {
+        let mut state = state();
+        let without = crate::config::Tenant { account: None, ..state.tenant(ACME).unwrap().clone() };
+        let goes = [ConfigChange::tenant(without), ConfigChange::remove::<crate::config::Tenant>("", "acme")];
+        for (balance, told) in [(1, "put that to zero first"), (0, "on no invoice yet")] {
+            state.billing.accounts.get_mut(&ACME).unwrap().balance = Money(balance);
+            for change in goes.clone() {
+                assert!(refusal(&mut state, change).unwrap().contains(told), "{told}");
+            }
+        }
+        with_plans(&mut state, 1_000, &[]);
+        open(&mut state, 1_000 + 10 * DAY, 1_000 + 20 * DAY);
+        run(&mut state, invoice(900, 1_000 + 10 * DAY, 0));
+        assert_eq!(state.unsettled(ACME), None);
+    }
+
+    #[test]
+    fn free_minutes_count_first_and_without_money_a_call_ends_with_them() {
+        let mut state = state();
+        let adjust = NewEntry {
+            kind: EntryKind::Adjustment,
+            amount: "-100".parse().unwrap(),
+            cdr: String::new(),
+            reason: "none".into(),
+        };
+        run(&mut state, propose(1, 70, Command::Enter { tenant: ACME, entry: adjust }));
+        assert_eq!(
+            (state.funds(ACME), state.free_left(ACME, crate::NumberClass::International)),
+            (Money(0), 60)
+        );
+        let talk = |state: &mut State, id: u64, paid_s, seconds: Option<u64>| {
+            let now = state.time;
+            let attempt = Attempt { start: now, ..paid_attempt(state, "+4930", paid_s) };
+            let created = run(state, propose(1, 800 + id, create_paid(id, attempt.clone())));
+            created.outcomes[0].clone()?;
+            let change = CallChange {
+                attempts: vec![Attempt { answer: seconds.map(|_| now), ..attempt }],
+                ..CallChange::default()
+            };
+            let end = now.0 + seconds.unwrap_or(9) * 1_000;
+            Ok::<_, Refusal>(
+                cdrs(&run_at(state, end, propose(1, 850 + id, end_call(id.into(), change))))[0].cost,
+            )
+        };
+        assert_eq!(talk(&mut state, 10, 61, Some(1)), Err(Refusal::NoCredit));
+        assert_eq!(talk(&mut state, 11, 60, None), Ok(None), "nobody answered");
+        assert_eq!(talk(&mut state, 12, 60, Some(45)), Ok(Some(Money(0))));
+        assert_eq!(state.free_left(ACME, crate::NumberClass::International), 15);
+        assert_eq!(talk(&mut state, 13, 16, Some(1)), Err(Refusal::NoCredit));
+        assert_eq!(talk(&mut state, 14, 15, Some(15)), Ok(Some(Money(0))));
+        assert_eq!(state.billing.accounts[&ACME].balance, Money(0));
+    }
+}

@@ -1,0 +1,493 @@
+//! Money of tenants: what is set aside for calls that are up, and what those have cost when they end.
+
+use std::collections::BTreeMap;
+
+use crate::apply::Step;
+use crate::billing::money::Money;
+use crate::billing::{Account, Charge, EntryKind, Exposure, NewEntry, Outlay, Period, Resold, WHOLE_TENANT};
+use crate::bounds::invalid;
+use crate::calls::{Attempt, Call, Cdr, Initiator};
+use crate::config::{SpendCap, SpendLimits, Terms};
+use crate::ids::*;
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// Whose limit it is that stands in the way of everybody.
+pub(crate) const OF_ALL: &str = "of all tenants";
+/// So long a call is paid ahead, where the funds allow it.
+pub const STRETCH_S: u32 = 60;
+
+impl State {
+    /// What somebody of a tenant can still spend.
+    pub fn left(&self, tenant: TenantId, caller: &str) -> Money {
+        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
+        let Some(terms) = terms else { return Money(i64::MAX) };
+        let all = self.purses(tenant, terms).into_iter().chain([self.purse_of(tenant, terms, caller)]);
+        all.map(|(left, _)| left).min().unwrap_or_default().max(Money(0))
+    }
+
+    /// Why the log would refuse a call at this price now, if it would.
+    pub fn refuses(
+        &self,
+        tenant: TenantId,
+        caller: &str,
+        charge: &Charge,
+        now: ClusterTime,
+    ) -> Option<Refusal> {
+        let cost = |charge: &Charge, paid_s| charge.price(now, paid_s).unwrap_or(Money(i64::MAX));
+        let own = self.tenant(tenant)?.account.as_deref()?;
+        let (caller, all) = (self.purse_of(tenant, own, caller), self.purses(tenant, own));
+        let own = std::iter::once(caller).chain(all).map(|purse| (cost(charge, charge.paid_s), purse));
+        let above = charge.levels().flat_map(|level| {
+            let terms = self.tenant(level.by).and_then(|config| config.account.clone()).unwrap_or_default();
+            self.purses(level.by, &terms).map(|purse| (cost(&level.charge, charge.paid_s), purse))
+        });
+        own.chain(above).find_map(|(cost, purse)| within(cost, purse).err())
+    }
+
+    /// The reseller of a tenant, if it has one.
+    pub fn reseller(&self, tenant: TenantId) -> Option<TenantId> {
+        self.tenants.by_name.get(&self.tenant(tenant)?.reseller).copied()
+    }
+
+    /// What a tenant can still spend: its balance and credit, without what is set aside.
+    pub fn funds(&self, tenant: TenantId) -> Money {
+        let credit = self.tenant(tenant).and_then(|config| config.account.as_ref());
+        let credit = credit.map_or(0, |account| account.credit_limit.0);
+        let balance = self.billing.accounts.get(&tenant).map_or(0, |account| account.balance.0);
+        let reserved = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.reserved.0);
+        Money(balance.saturating_add(credit).saturating_sub(reserved))
+    }
+
+    /// How much all callers of a tenant together can still spend, with what is said of each purse that is empty.
+    fn purses(&self, tenant: TenantId, terms: &Terms) -> [(Money, Refusal); 5] {
+        let reserved = self.tenants.usage.get(&tenant).map_or(Money(0), |usage| usage.reserved);
+        let spent =
+            |of: fn(&Account) -> Period| self.billing.accounts.get(&tenant).map(|account| of(account).spent);
+        let (day, month) = (spent(|account| account.day), spent(|account| account.month));
+        let SpendLimits { daily, monthly, .. } = terms.spend_limits;
+        let [today, this_month] = self.left_to_all(tenant);
+        [
+            (self.funds(tenant), Refusal::NoCredit),
+            (left(daily, day, reserved), Refusal::SpendLimit("daily".to_owned())),
+            (left(monthly, month, reserved), Refusal::SpendLimit("monthly".to_owned())),
+            (today, Refusal::SpendLimit(format!("daily, {OF_ALL}"))),
+            (this_month, Refusal::SpendLimit(format!("monthly, {OF_ALL}"))),
+        ]
+    }
+
+    /// What the provider's own cap leaves to all tenants together, for who pays him and no reseller: today, and this month.
+    fn left_to_all(&self, tenant: TenantId) -> [Money; 2] {
+        let everything = [Money(i64::MAX); 2];
+        let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else {
+            return everything;
+        };
+        let Some(cap) = self.find::<SpendCap>(TenantId::PROVIDER, &config.currency) else {
+            return everything;
+        };
+        let pays = |id: &TenantId| {
+            let other = self.tenant(*id);
+            other.is_some_and(|other| other.reseller.is_empty() && other.currency == config.currency)
+        };
+        let used = self.tenants.usage.iter().filter(|(_, usage)| usage.reserved != Money(0));
+        let reserved = used.filter(|(id, _)| pays(id)).map(|(_, usage)| usage.reserved.0);
+        let reserved = Money(reserved.fold(0, i64::saturating_add));
+        let spent =
+            self.billing.provider_spend.get(&config.currency).copied().unwrap_or_default().at(self.time);
+        [left(cap.daily, Some(spent.today), reserved), left(cap.monthly, Some(spent.this_month), reserved)]
+    }
+
+    /// What the provider's own caps leave to who pays him; `None`: nothing is capped.
+    pub fn capped(&self, tenant: TenantId) -> Option<Money> {
+        self.left_to_all(tenant).into_iter().min().filter(|left| *left < Money(i64::MAX))
+    }
+
+    /// A call has cost this tenant something.
+    fn note_outlay(&mut self, tenant: TenantId, cost: Money) {
+        let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else { return };
+        let currency = config.currency.clone();
+        let spent = self.billing.provider_spend.get(&currency).copied().unwrap_or_default().at(self.time);
+        let more = |sum: Money| Money(sum.0.saturating_add(cost.0));
+        let spent = Outlay { today: more(spent.today), this_month: more(spent.this_month), ..spent };
+        self.billing.provider_spend.insert(currency, spent);
+    }
+
+    /// The same for one caller.
+    fn purse_of(&self, tenant: TenantId, terms: &Terms, caller: &str) -> (Money, Refusal) {
+        let Some(limit) = terms.spend_limits.extension_daily.filter(|_| caller != WHOLE_TENANT) else {
+            return (Money(i64::MAX), Refusal::NoCredit);
+        };
+        let left = [Initiator::Payer, Initiator::Other].into_iter().fold(limit, |limit, initiator| {
+            let spent = self
+                .billing
+                .accounts
+                .get(&tenant)
+                .map(|account| account.caller(caller, initiator, self.time).spent);
+            left(Some(limit), spent, self.exposure(tenant, caller, initiator).reserved)
+        });
+        (left, Refusal::SpendLimit(format!("daily (extension {caller})")))
+    }
+
+    pub(crate) fn exposure(&self, tenant: TenantId, payer: &str, initiator: Initiator) -> Exposure {
+        self.billing.reservations.get(&(tenant, payer.to_owned(), initiator)).copied().unwrap_or_default()
+    }
+
+    /// Whether a tenant can pay what its call needs more now, and may. Of who has no account nothing is asked.
+    pub(crate) fn affords(&self, former: &Call, call: &mut Call) -> Result<(), Refusal> {
+        let terms = self.tenant(call.tenant).and_then(|config| config.account.as_deref());
+        let (tenant, direction) = (call.tenant, call.direction);
+        let is_new = |attempt: &Attempt| !former.attempts.contains_key(&attempt.number);
+        for attempt in call.attempts.values_mut().filter(|attempt| is_new(attempt)) {
+            let is_refused = attempt.end.is_some() && attempt.answer.is_none();
+            let is_free = is_refused || !attempt.is_outbound(direction);
+            match (terms, &attempt.charge) {
+                (None, _) => attempt.charge = None,
+                (Some(terms), Some(charge))
+                    if !charge.is_inbound() && !terms.allow.contains(&charge.class) =>
+                {
+                    return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
+                }
+                (Some(_), Some(charge))
+                    if charge.levels().next().map(|level| level.by) != self.reseller(tenant) =>
+                {
+                    return Err(invalid("change.attempts", "are not charged to the tenant's reseller"));
+                }
+                (Some(_), None) if !is_free && !self.is_emergency(tenant, &attempt.to.number) => {
+                    let why = format!("go to {} without a price, and the tenant pays", attempt.to.number);
+                    return Err(invalid("change.attempts", why));
+                }
+                (Some(_), _) => {}
+            }
+        }
+        // Who pays no more has still to pay what he began.
+        let none = Terms::default();
+        let terms = terms.unwrap_or(&none);
+        self.give_free(former, call);
+        self.admits_others(former, call)?;
+        let more = more_by_payer(Some(former), call);
+        for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
+            if self.block_of(tenant, payer).is_some() {
+                return Err(Refusal::ExtensionBlocked((*payer).to_owned()));
+            }
+            within(more.reserved, self.purse_of(tenant, terms, payer))?;
+        }
+        let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.reserved.0)));
+        if more > Money(0) {
+            self.purses(tenant, terms).into_iter().try_for_each(|purse| within(more, purse))?;
+        }
+        self.resellers_afford(former, call)
+    }
+
+    fn resellers_afford(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+        let mut more: BTreeMap<TenantId, i64> = BTreeMap::new();
+        let mut add = |by: TenantId, amount: i64| {
+            let sum = more.entry(by).or_default();
+            *sum = sum.saturating_add(amount);
+        };
+        call.resale().for_each(|(by, amount)| add(by, amount.0));
+        former.resale().for_each(|(by, amount)| add(by, amount.0.saturating_neg()));
+        for (by, more) in more.into_iter().filter(|(_, more)| *more > 0) {
+            let terms = self.tenant(by).and_then(|config| config.account.clone()).unwrap_or_default();
+            self.purses(by, &terms).into_iter().try_for_each(|purse| within(Money(more), purse))?;
+        }
+        Ok(())
+    }
+
+    /// Free minutes count first: each attempt gets as many of them as are left, up to what it is paid for.
+    fn give_free(&self, former: &Call, call: &mut Call) {
+        let Some(plan) = self.free_plan(call.tenant) else { return };
+        let used = self.billing.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
+        let reserved = self.tenants.usage.get(&call.tenant).map_or(0, |usage| usage.free_s);
+        let mut left = (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved));
+        for attempt in call.attempts.values_mut() {
+            let is_open = attempt.end.is_none() || !former.attempts.contains_key(&attempt.number);
+            let charge = attempt.charge.as_mut().filter(|charge| plan.free_classes.contains(&charge.class));
+            let Some(charge) = charge.filter(|_| is_open) else { continue };
+            let more = charge.paid_s.saturating_sub(charge.free_s).min(left);
+            charge.free_s += more;
+            left -= more;
+        }
+    }
+
+    /// Takes what an attempt has cost; forgets the price if there is no account that pays it.
+    pub(crate) fn settle(&mut self, step: &mut Step<'_>, cdr: &mut Cdr, initiator: Initiator) {
+        self.settle_resale(step, cdr);
+        let Some((cost, account)) = cdr.cost.zip(self.billing.accounts.get_mut(&cdr.tenant)) else {
+            cdr.cost = None;
+            return;
+        };
+        let free_s = cdr.charge.as_ref().map_or(0, |charge| charge.free_s.min(cdr.billed_s));
+        account.free_s = account.free_s.saturating_add(free_s);
+        if cost == Money(0) {
+            return;
+        }
+        let add = |sum: &mut Money| *sum = Money(sum.0.saturating_add(cost.0));
+        add(&mut account.day.spent);
+        add(&mut account.month.spent);
+        if !cdr.charge.as_ref().is_some_and(Charge::is_inbound) {
+            let payer = account.caller_mut(&cdr.from.number, initiator, step.now);
+            add(&mut payer.spent);
+            add(&mut payer.hour.spent);
+        }
+        self.note_outlay(cdr.tenant, cost);
+        self.enter(step, cdr.tenant, of_call(cost, &cdr.id));
+    }
+
+    /// Each level pays its own price.
+    fn settle_resale(&mut self, step: &mut Step<'_>, cdr: &mut Cdr) {
+        let Some((charge, answer)) = cdr.charge.as_mut().zip(cdr.answer) else { return };
+        let seconds = cdr.billed_s.min(charge.paid_s);
+        let mut level = charge.resold.as_deref_mut();
+        while let Some(Resold { by, charge, cost }) = level {
+            let paid = charge.price(answer, seconds).zip(self.billing.accounts.get_mut(by));
+            *cost = paid.map(|(paid, account)| {
+                account.day.spent = Money(account.day.spent.0.saturating_add(paid.0));
+                account.month.spent = Money(account.month.spent.0.saturating_add(paid.0));
+                paid
+            });
+            if let Some(paid) = cost.filter(|paid| *paid > Money(0)) {
+                self.note_outlay(*by, paid);
+                self.enter(step, *by, of_call(paid, &cdr.id));
+            }
+            level = charge.resold.as_deref_mut();
+        }
+    }
+}
+
+fn of_call(cost: Money, cdr: &str) -> NewEntry {
+    let amount = Money(cost.0.saturating_neg());
+    NewEntry { kind: EntryKind::Call, amount, cdr: cdr.to_owned(), reason: String::new() }
+}
+
+/// What a limit leaves; everything where there is none.
+fn left(limit: Option<Money>, spent: Option<Money>, reserved: Money) -> Money {
+    let spent = spent.unwrap_or_default().0.saturating_add(reserved.0);
+    limit.map_or(Money(i64::MAX), |limit| Money(limit.0.saturating_sub(spent)))
+}
+
+fn within(more: Money, (left, refusal): (Money, Refusal)) -> Result<(), Refusal> {
+    if more > left.max(Money(0)) { Err(refusal) } else { Ok(()) }
+}
+
+/// What a call needs more than before, or less, by the number that pays it.
+pub(crate) fn more_by_payer<'a>(former: Option<&'a Call>, call: &'a Call) -> BTreeMap<&'a str, Exposure> {
+    let mut more: BTreeMap<&str, Exposure> = BTreeMap::new();
+    for (call, sign) in [(Some(call), 1), (former, -1)] {
+        for (payer, one) in call.into_iter().flat_map(Call::payments) {
+            let sum = more.entry(payer).or_default();
+            *sum = sum.with(one, sign);
+        }
+    }
+    more
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::AttemptEnd;
+    use crate::calls::CallChange;
+    use crate::calls::Cause;
+    use crate::command::Command;
+    use crate::config::ConfigChange;
+    use crate::fixture::*;
+    use crate::numbers::class::NumberClass;
+    use crate::outcome::{Outcome, Reply};
+
+    const ACME: TenantId = TenantId(1);
+
+    fn change(attempt: Attempt) -> CallChange {
+        CallChange { attempts: vec![attempt], ..CallChange::default() }
+    }
+
+    fn call(state: &mut State, id: u64, attempt: Attempt) -> Outcome {
+        run_at(state, 10_000, propose(1, 100 + id, create_paid(id, attempt))).outcomes[0].clone()
+    }
+
+    #[test]
+    fn no_more_is_set_aside_than_there_is_and_what_was_not_used_comes_back() {
+        let mut state = paying("0.25");
+        let one = paid_attempt(&state, "+49301234", 60);
+        assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
+        assert_eq!(
+            (call(&mut state, 3, one.clone()), state.funds(ACME)),
+            (Err(Refusal::NoCredit), Money(50_000))
+        );
+
+        // The second minute can't be paid either, and then it can: the other call was never answered.
+        let longer = || Command::Checkpoint {
+            call: CallId(1),
+            epoch: CallEpoch(1),
+            change: change(attempt_of(&one, 61)),
+        };
+        assert_eq!(run(&mut state, propose(1, 200, longer())).outcomes, [Err(Refusal::NoCredit)]);
+        run(&mut state, propose(1, 201, end_call(4, CallChange::default())));
+        assert_eq!(run(&mut state, propose(1, 202, longer())).outcomes, [Ok(Reply::Done)]);
+        assert_eq!(state.funds(ACME), Money(50_000));
+    }
+
+    fn attempt_of(one: &Attempt, paid_s: u32) -> Attempt {
+        let charge = one.charge.clone().map(|charge| Charge { paid_s, ..charge });
+        Attempt { answer: Some(ClusterTime(10_000)), charge, ..one.clone() }
+    }
+
+    #[test]
+    fn an_answered_call_costs_its_time_but_never_more_than_was_set_aside() {
+        let mut state = paying("1.00");
+        let one = paid_attempt(&state, "+49301234", 60);
+        for (id, end) in [(1, 40_000), (3, 500_000)] {
+            call(&mut state, id, one.clone()).unwrap();
+            let end = AttemptEnd { at: ClusterTime(end), cause: Cause::NormalClearing };
+            let ended = change(Attempt { end: Some(end), ..attempt_of(&one, 60) });
+            let applied = run_at(&mut state, 600_000, propose(1, 300 + id, end_call(id.into(), ended)));
+            assert_eq!(cdrs(&applied)[0].cost, Some(Money(100_000)));
+        }
+        assert_eq!(
+            (state.billing.accounts[&ACME].balance, state.funds(ACME)),
+            (Money(800_000), Money(800_000))
+        );
+    }
+
+    #[test]
+    fn nobody_calls_outside_for_nothing_but_who_needs_help() {
+        let mut state = paying("1.00");
+        let free = Attempt { charge: None, ..paid_attempt(&state, "+49301234", 60) };
+        assert!(matches!(call(&mut state, 1, free.clone()), Err(Refusal::Invalid { .. })));
+        assert!(call(&mut state, 3, Attempt { trunk: String::new(), ..free }).is_ok());
+    }
+
+    #[test]
+    fn the_opening_balance_counts_once() {
+        let mut state = paying("1.00");
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.account.as_mut().unwrap().balance = Money(5);
+        let changes = vec![ConfigChange::tenant(config)];
+        run(&mut state, propose(1, 61, Command::Configure { changes }));
+        assert_eq!(state.billing.accounts[&ACME].balance, Money(1_000_000));
+    }
+
+    /// The tenant may spend so much.
+    fn limit(state: &mut State, limits: SpendLimits) {
+        let mut config = state.tenant(ACME).unwrap().clone();
+        config.account.as_mut().unwrap().spend_limits = limits;
+        run(state, propose(1, 70, configure(vec![ConfigChange::tenant(config)]))).outcomes[0]
+            .clone()
+            .unwrap();
+    }
+
+    #[test]
+    fn a_cap_is_not_passed_by_calls_at_once_nor_by_calls_one_after_the_other() {
+        let money = |text: &str| Some(text.parse().unwrap());
+        for limits in [
+            SpendLimits { daily: money("0.25"), ..SpendLimits::default() },
+            SpendLimits { monthly: money("0.25"), ..SpendLimits::default() },
+            SpendLimits { extension_daily: money("0.25"), ..SpendLimits::default() },
+        ] {
+            let mut state = paying("9.00");
+            limit(&mut state, limits);
+            let one = paid_attempt(&state, "+49301234", 60);
+            assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
+            assert!(matches!(call(&mut state, 3, one.clone()), Err(Refusal::SpendLimit(_))), "{limits:?}");
+            for id in [1, 4] {
+                let ended = end_call(id, change(attempt_of(&one, 60)));
+                run_at(&mut state, 30_000, propose(1, 300 + u64::try_from(id).unwrap(), ended));
+            }
+            assert!(matches!(call(&mut state, 5, one), Err(Refusal::SpendLimit(_))), "{limits:?}");
+        }
+    }
+
+    #[test]
+    fn what_all_tenants_spend_together_has_a_cap_of_the_providers() {
+        let mut state = paying("9.00");
+        let currency = state.tenant(ACME).unwrap().currency.clone();
+        let cap =
+            |daily: &str| SpendCap { currency: currency.clone(), daily: daily.parse().ok(), monthly: None };
+        let capped = |state: &mut State, seq, daily: &str| {
+            run(state, propose(1, seq, configure(vec![ConfigChange::put("", cap(daily))]))).outcomes[0]
+                .clone()
+                .unwrap();
+        };
+        capped(&mut state, 70, "0.25");
+        let one = paid_attempt(&state, "+49301234", 60);
+        assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
+        assert!(matches!(call(&mut state, 3, one.clone()), Err(Refusal::SpendLimit(_))));
+        let ended = end_call(1, change(attempt_of(&one, 60)));
+        run_at(&mut state, 30_000, propose(1, 301, ended));
+        assert!(
+            matches!(call(&mut state, 5, one.clone()), Err(Refusal::SpendLimit(_))),
+            "what is spent counts"
+        );
+        capped(&mut state, 71, "0.30");
+        assert!(call(&mut state, 6, one).is_ok());
+    }
+
+    #[test]
+    fn numbers_of_a_kind_that_is_not_allowed_are_not_called() {
+        let mut state = paying("9.00");
+        let mut premium = paid_attempt(&state, "+49301234", 60);
+        premium.charge.as_mut().unwrap().class = NumberClass::Premium;
+        assert!(matches!(call(&mut state, 1, premium), Err(Refusal::ClassNotAllowed(_))));
+    }
+
+    /// What `acme` pays by 0.10 a minute costs its reseller, `globex`, 0.04.
+    fn resold(balance: &str) -> State {
+        let mut state = paying("9.00");
+        let mut terms = state.tenant(ACME).unwrap().account.clone().unwrap();
+        terms.balance = balance.parse().unwrap();
+        let seller = crate::config::Tenant { account: Some(terms), ..tenant("globex") };
+        let mut own = state.tenant(ACME).unwrap().clone();
+        own.reseller = "globex".into();
+        let changes = vec![ConfigChange::tenant(seller), ConfigChange::tenant(own)];
+        run(&mut state, propose(1, 65, configure(changes))).outcomes[0].clone().unwrap();
+        state
+    }
+
+    fn resold_attempt(state: &State) -> Attempt {
+        let mut attempt = paid_attempt(state, "+49301234", 60);
+        let charge = attempt.charge.as_mut().unwrap();
+        let mut wholesale = charge.clone();
+        wholesale.tariff.per_minute = Money(40_000);
+        charge.resold = Some(Box::new(Resold { by: TenantId(2), charge: wholesale, cost: None }));
+        attempt
+    }
+
+    #[test]
+    fn no_account_goes_or_changes_its_currency_while_it_pays_for_a_call() {
+        let mut state = resold("9.00");
+        let attempt = resold_attempt(&state);
+        call(&mut state, 1, attempt).unwrap();
+        // As accounts that talk on credit have it.
+        for id in [ACME, TenantId(2)] {
+            state.billing.accounts.get_mut(&id).unwrap().balance = Money(0);
+        }
+        let alone = crate::config::Tenant { reseller: String::new(), ..state.tenant(ACME).unwrap().clone() };
+        let left = run(&mut state, propose(1, 298, configure(vec![ConfigChange::tenant(alone)])));
+        left.outcomes[0].clone().unwrap();
+        let mut changes = vec![ConfigChange::remove::<crate::config::Tenant>("", "globex")];
+        for name in ["acme", "globex"] {
+            let in_yen = crate::config::Tenant { currency: "JPY".into(), ..tenant(name) };
+            changes.extend([tenant(name), in_yen].map(ConfigChange::tenant));
+        }
+        for (change, seq) in changes.into_iter().zip(300..) {
+            let outcome = run(&mut state, propose(1, seq, configure(vec![change]))).outcomes.remove(0);
+            let told = outcome.unwrap_err().to_string();
+            assert!(told.contains("pays for calls that are up"), "{told}");
+        }
+    }
+
+    #[test]
+    fn each_level_of_a_call_is_an_entry_at_its_own_price_and_each_has_to_have_the_money() {
+        let mut state = resold("0.09");
+        let one = resold_attempt(&state);
+        let unsold = paid_attempt(&state, "+49301234", 60);
+        assert!(matches!(call(&mut state, 9, unsold), Err(Refusal::Invalid { .. })), "the reseller pays too");
+        assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
+        assert_eq!(call(&mut state, 3, one.clone()), Err(Refusal::NoCredit), "the tenant has enough");
+        let gone = ConfigChange::remove::<crate::config::Tenant>("globex", "globex");
+        assert!(run(&mut state, propose(1, 299, configure(vec![gone]))).outcomes[0].is_err());
+        let ended = run_at(&mut state, 30_000, propose(1, 300, end_call(1, change(attempt_of(&one, 60)))));
+        let entries: Vec<(u32, String)> =
+            ledger(&ended).iter().map(|entry| (entry.tenant.0, entry.entry.amount.to_string())).collect();
+        assert_eq!(entries, [(2, "-0.04".to_owned()), (1, "-0.10".to_owned())]);
+        assert_eq!(state.funds(TenantId(2)), Money(10_000));
+    }
+}

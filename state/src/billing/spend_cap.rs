@@ -1,0 +1,54 @@
+//! What all calls to outside together may cost.
+
+use serde::{Deserialize, Serialize};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use super::rate_deck::check_currency;
+use crate::billing::money::Money;
+use crate::bounds::SPEND_CAPS_MAX;
+use crate::config::{Resource, Unfit};
+
+/// A limit for all tenants together that pay in one currency, whatever their own limits are. Days and months are those of UTC.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct SpendCap {
+    /// ISO 4217.
+    #[n(1)]
+    pub currency: String,
+    /// In a day, such as `"2000.00"`.
+    #[n(2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub daily: Option<Money>,
+    /// In a month.
+    #[n(3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub monthly: Option<Money>,
+}
+
+impl Resource for SpendCap {
+    const NOUN: &'static str = "spend cap";
+    const KEY: &'static str = "currency";
+    const IS_OF_PROVIDER: bool = true;
+    const MAX: usize = SPEND_CAPS_MAX;
+
+    fn key(&self) -> &str {
+        &self.currency
+    }
+
+    fn is_granted(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        check_currency(&self.currency)?;
+        for (field, limit) in [("daily", self.daily), ("monthly", self.monthly)] {
+            if limit.is_some_and(|limit| limit < Money(0)) {
+                return Err(Unfit::new(field, "is below zero"));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,27 @@
+//! Call flows (IVR), their prompts, and the networks that their webhooks may reach.
+
+pub(crate) mod callflow;
+pub(crate) mod inner_network;
+pub(crate) mod object;
+
+use std::sync::Arc;
+
+use crate::config::Callflow;
+use crate::ids::TenantId;
+use crate::tables::State;
+
+impl State {
+    /// A callflow of a tenant, without the steps that its plans don't come with: a call that would go there ends.
+    pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
+        let flow = self.config.flows.get(&(tenant, name.to_owned()))?;
+        Some(self.within_plans(tenant, Arc::clone(flow)))
+    }
+
+    /// Any callflow, without the steps that the tenant's plans don't come with.
+    pub fn within_plans(&self, tenant: TenantId, mut flow: Arc<Callflow>) -> Arc<Callflow> {
+        while let Some(missing) = self.lacks(tenant, &*flow) {
+            Arc::make_mut(&mut flow).leave_out(missing);
+        }
+        flow
+    }
+}

@@ -1,0 +1,85 @@
+//! Callflows: what a caller goes through before two people talk.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use tandem_callflow::{Named, Prompt, Step, graph};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use crate::config::{Kind, Reference, Resource, Unfit, check_name};
+
+/// A graph of named steps. A step is one kind with its settings; on how it ends, `then` names the step that follows.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Callflow {
+    /// By which numbers lead to it.
+    #[n(1)]
+    pub name: String,
+    /// The first step.
+    #[n(2)]
+    pub start: String,
+    /// All steps, by their names.
+    #[n(3)]
+    pub steps: BTreeMap<String, Step>,
+}
+
+impl Callflow {
+    /// Takes out all steps of a kind.
+    pub(crate) fn leave_out(&mut self, kind: &str) {
+        let gone = self.steps.extract_if(.., |_, step| step.kind() == kind);
+        let gone: Vec<String> = gone.map(|(name, _)| name).collect();
+        for step in self.steps.values_mut() {
+            step.then.retain(|_, next| !gone.contains(next));
+        }
+    }
+}
+
+impl Resource for Callflow {
+    const NOUN: &'static str = "flow";
+    const KEY: &'static str = "name";
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        check_name("name", &self.name)?;
+        graph::check(&self.start, &self.steps).map_err(|(field, why)| Unfit::new(field, why))
+    }
+
+    fn features(&self) -> Vec<&'static str> {
+        self.steps.values().map(Step::kind).collect()
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        let named = self.steps.values().flat_map(Step::names).filter_map(|named| match named {
+            Named::Extension(number) => Some(Reference { kind: Kind::Extension, key: number.to_owned() }),
+            Named::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
+            Named::Room(name) => Some(Reference { kind: Kind::Room, key: name.to_owned() }),
+            Named::Prompt(Prompt::Own(name)) => Some(Reference { kind: Kind::Object, key: name.clone() }),
+            Named::Prompt(Prompt::Shipped(_)) => None,
+        });
+        named.collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_refers_to_what_its_steps_name() {
+        let text = r#"{"name": "desk", "start": "ring", "steps": {
+            "ring": {"dial": {"to": ["101", "102"]}, "then": {"busy": "sorry"}},
+            "sorry": {"play": {"prompt": "we-are-busy"}, "then": {"done": "bye"}},
+            "bye": {"play": {"prompt": "goodbye"}}}}"#;
+        let flow: Callflow = serde_json::from_str(text).unwrap();
+        assert_eq!(flow.check(), Ok(()));
+        let named: Vec<String> =
+            flow.refers_to().iter().map(|to| format!("{} {}", to.kind.noun(), to.key)).collect();
+        assert_eq!(named, ["extension 101", "extension 102", "object we-are-busy"]);
+        let lost = Callflow { start: "hello".into(), ..flow };
+        assert_eq!(lost.check().map_err(|unfit| unfit.field), Err("start"));
+    }
+}

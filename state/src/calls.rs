@@ -1,0 +1,77 @@
+//! Active calls: legs, attempts, CDRs, failover, monitoring and scheduled calls.
+
+pub(crate) mod attempt;
+pub(crate) mod call;
+pub(crate) mod cdr;
+pub(crate) mod failover;
+pub(crate) mod invite;
+pub(crate) mod leg;
+pub(crate) mod lifecycle;
+pub(crate) mod monitor;
+pub(crate) mod monitoring;
+pub(crate) mod salvage;
+pub(crate) mod scheduled_call;
+pub(crate) mod scheduler;
+
+use imbl::OrdMap;
+
+use crate::bounds::EXTENSION_CALLS;
+use crate::config::Pbx;
+use crate::ids::{CallId, LegId, TenantId};
+use crate::tables::State;
+
+pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall};
+pub use call::{
+    APPOINTMENT, ASKS_PIN, BridgeRole, Call, CallChange, CallDirection, CallNote, CallPhase, Initiator,
+    NewCall, Party, Program, Step, StepKind,
+};
+pub use invite::Invite;
+pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
+pub use monitor::Observer;
+
+/// The replicated tables of calls.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CallTables {
+    /// Calls that are up.
+    pub active: OrdMap<CallId, Call>,
+    /// Their legs.
+    pub legs: OrdMap<LegId, LegRecord>,
+    /// Derived: callers' legs by the Call-ID of their INVITEs.
+    pub by_sip_call_id: OrdMap<(String, LegId), ()>,
+    /// Derived: how many calls each extension has made that are up.
+    pub per_extension: OrdMap<(TenantId, String), u32>,
+    /// Derived: how many legs of calls each number has that is no carrier's.
+    pub legs_per_number: OrdMap<(TenantId, String), u32>,
+    /// Derived: calls that others hear, with those.
+    pub monitors: OrdMap<(CallId, CallId), ()>,
+}
+
+impl State {
+    /// The calls of an extension that are up, and how many it may have.
+    pub fn calls_made(&self, tenant: TenantId, number: &str) -> (u32, u32) {
+        let made = self.calls.per_extension.get(&(tenant, number.to_owned())).copied().unwrap_or(0);
+        let limit = self
+            .extension(tenant, number)
+            .and_then(|extension| extension.calls.or(extension.pbx.as_deref().map(Pbx::calls_max)));
+        (made, limit.unwrap_or(EXTENSION_CALLS))
+    }
+
+    /// The call that a leg is of.
+    pub fn call_of(&self, leg: LegId) -> Option<&Call> {
+        self.calls.active.get(&self.calls.legs.get(&leg)?.call)
+    }
+
+    /// Who hears the switch in a call: its caller, or whom he has put through.
+    pub fn who_is_served<'a>(&'a self, call: &'a Call) -> &'a Party {
+        let leg =
+            call.bridge.keys().next().filter(|_| call.is_in_flow()).and_then(|leg| self.calls.legs.get(leg));
+        leg.map_or(&call.from, |leg| &leg.party)
+    }
+
+    /// The calls that began with an INVITE of this Call-ID: hardly ever more than one.
+    pub fn calls_from(&self, call_id: &str) -> impl Iterator<Item = &Call> {
+        let from = (call_id.to_owned(), LegId(0));
+        let legs = self.calls.by_sip_call_id.range(from..).take_while(move |((id, _), ())| id == call_id);
+        legs.filter_map(|((_, leg), ())| self.call_of(*leg))
+    }
+}

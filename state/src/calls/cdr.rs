@@ -1,0 +1,315 @@
+//! The end of a call: one CDR per attempt, made from the call's record alone.
+
+use std::collections::BTreeMap;
+
+use super::lifecycle::{between, facts};
+use crate::apply::{Effect, Step};
+use crate::billing::nearest_second;
+use crate::bounds::cut_party;
+use crate::calls::{Attempt, AttemptEnd, Call, CallDirection, Cause, Cdr, LegDirection, Party, RefusedCall};
+use crate::event::{CallFacts, EventKind};
+use crate::ids::*;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::{FIRST_APPLY_VERSION, State};
+
+impl State {
+    /// Takes a call out of the tables and writes its CDRs. Attempts without an end end now, by `cause` if one is
+    /// given. Answers how many CDRs there are.
+    pub(crate) fn finish_call(&mut self, step: &mut Step<'_>, id: CallId, cause: Option<Cause>) -> u32 {
+        self.finish_call_at(step, id, cause, step.now)
+    }
+
+    /// [`State::finish_call`], with what is open ending at an earlier time.
+    pub(crate) fn finish_call_at(
+        &mut self,
+        step: &mut Step<'_>,
+        id: CallId,
+        cause: Option<Cause>,
+        at: ClusterTime,
+    ) -> u32 {
+        let brought_by = self.calls.active.get(&id).map_or_else(String::new, |call| self.brought_by(call));
+        let Some(mut call) = self.take_call(id) else { return 0 };
+        self.leave_queue(step, &mut call);
+        let room = call.seat.as_ref().map(|seat| seat.room.clone());
+        self.leave_room(step, &mut call);
+        room.iter().for_each(|room| self.tape_room(step, call.tenant, room));
+        self.end_tape(step, &mut call);
+        self.end_observer(step, &mut call);
+        // Who is led on to outside called here first: that is a CDR of its own, beside what he was led to.
+        let is_led_on = self.apply_version > FIRST_APPLY_VERSION
+            && call.direction == CallDirection::Inbound
+            && call.attempts.values().all(|attempt| attempt.by.is_some());
+        if let Some((last, attempt)) = call.attempts.last_key_value().filter(|_| is_led_on) {
+            let (number, end) = (last.saturating_add(1), attempt.end.clone());
+            let (to, answer) = (call.to.clone(), call.answer);
+            let own = Attempt { number, to, start: call.start, answer, end, trunk: brought_by, ..blank() };
+            call.attempts.insert(number, own);
+        }
+        if call.attempts.is_empty() {
+            // It ended before anybody was tried: a call is never without a CDR.
+            let (to, start) = (call.to.clone(), call.start);
+            call.attempts.insert(1, Attempt { to, start, ..blank() });
+        }
+        end_attempts(&mut call.attempts, at, cause);
+        let currency = self.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
+        let mut last = Cause::Internal;
+        for attempt in call.attempts.values() {
+            self.hear_of_the_end(step, attempt);
+            let mut cdr = cdr_of(&call, attempt, &currency, step.now);
+            last = cdr.cause;
+            self.settle(step, &mut cdr, call.initiator(call.payer(attempt)));
+            step.effects.push(Effect::Cdr(Box::new(cdr)));
+        }
+        step.event(Some(call.tenant), EventKind::CallEnded(facts(&call), last));
+        self.end_appointment(step, &call, last);
+        self.serve_queues(step, call.tenant);
+        u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
+    }
+
+    /// The trunk by which somebody called.
+    fn brought_by(&self, call: &Call) -> String {
+        let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg));
+        legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
+    }
+
+    pub(crate) fn refuse_call(
+        &mut self,
+        step: &mut Step<'_>,
+        epoch: NodeEpoch,
+        refused: &RefusedCall,
+    ) -> Outcome {
+        self.acting_node(step, epoch)?;
+        let tenant = self.tenant(refused.tenant);
+        let tenant = tenant.ok_or_else(|| Refusal::NoTenant(refused.tenant.to_string()))?;
+        if self.calls.active.contains_key(&refused.id) {
+            return Err(Refusal::Exists(format!("call {}", refused.id)));
+        }
+        let cdr = refused_cdr(refused, step, tenant.currency.clone());
+        if refused.cause == Cause::ClassNotAllowed {
+            self.watch_barred(step, refused.tenant, &refused.from.number);
+        }
+        let facts = CallFacts {
+            id: cdr.call,
+            interaction: cdr.interaction,
+            node: cdr.node,
+            from: cdr.from.clone(),
+            to: cdr.to.clone(),
+        };
+        let limit_hit = refused.cause == Cause::LimitReached && !self.is_at_calls_limit(refused.tenant);
+        step.effects.push(Effect::Cdr(Box::new(cdr)));
+        let ended = if refused.answer.is_some() { EventKind::CallEnded } else { EventKind::CallRefused };
+        step.event(Some(refused.tenant), ended(facts, refused.cause));
+        if limit_hit {
+            step.event(Some(refused.tenant), EventKind::LimitHit("calls_per_second".to_owned()));
+        }
+        Ok(Reply::Ended(1))
+    }
+
+    /// When it is not, a call refused for a limit met the rate, which the node that took it judges by itself; the
+    /// limit of calls was said by `CreateCall`.
+    fn is_at_calls_limit(&self, tenant: TenantId) -> bool {
+        let used = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
+        let limits = self.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
+        limits.calls.is_some_and(|limit| used >= limit) || limits.calls_per_second.is_none()
+    }
+}
+
+/// An attempt of which nothing is known.
+fn blank() -> Attempt {
+    Attempt {
+        number: 1,
+        to: Party::default(),
+        start: ClusterTime(0),
+        answer: None,
+        end: None,
+        quality: None,
+        trunk: String::new(),
+        by: None,
+        charge: None,
+        carriers: Vec::new(),
+    }
+}
+
+fn end_attempts(attempts: &mut BTreeMap<u32, Attempt>, at: ClusterTime, cause: Option<Cause>) {
+    let answered = attempts.values().any(|attempt| attempt.answer.is_some());
+    for attempt in attempts.values_mut() {
+        let fitting = match (attempt.answer, answered) {
+            (Some(_), _) => Cause::NormalClearing,
+            (None, true) => Cause::AnsweredElsewhere,
+            (None, false) => Cause::Cancelled,
+        };
+        attempt.end.get_or_insert(AttemptEnd { at, cause: cause.unwrap_or(fitting) });
+    }
+}
+
+fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> Cdr {
+    let (at, cause) = attempt.end.as_ref().map_or((now, Cause::Internal), |end| (end.at, end.cause));
+    let end = between(attempt.answer.unwrap_or(attempt.start), at, now);
+    let (direction, from) = match &attempt.by {
+        Some(by) => (CallDirection::Outbound, by),
+        None => (call.direction, &call.from),
+    };
+    let billed_s = attempt.billed_s(end);
+    Cdr {
+        id: format!("{}-{}", call.id, attempt.number),
+        interaction: call.interaction,
+        call: call.id,
+        attempt: attempt.number,
+        tenant: call.tenant,
+        direction,
+        from: from.clone(),
+        to: attempt.to.clone(),
+        start: attempt.start,
+        answer: attempt.answer,
+        end,
+        duration_s: nearest_second(end.since_ms(attempt.start)).max(billed_s),
+        billed_s,
+        cost: attempt.cost(end),
+        currency: currency.to_owned(),
+        cause,
+        trunk: attempt.trunk.clone(),
+        node: call.owner,
+        epoch: call.epoch,
+        quality: attempt.quality,
+        charge: attempt.charge.clone(),
+    }
+}
+
+fn refused_cdr(refused: &RefusedCall, step: &Step<'_>, currency: String) -> Cdr {
+    let start = refused.start.min(step.now);
+    let end = refused.end.map_or(start, |end| end.clamp(start, step.now));
+    let answer = refused.answer.map(|answer| answer.clamp(start, end));
+    let billed_s = answer.map_or(0, |answer| nearest_second(end.since_ms(answer)).max(1));
+    Cdr {
+        id: format!("{}-1", refused.id),
+        interaction: InteractionId(refused.id.0),
+        call: refused.id,
+        attempt: 1,
+        tenant: refused.tenant,
+        direction: refused.direction,
+        from: cut_party(&refused.from),
+        to: cut_party(&refused.to),
+        start,
+        answer,
+        end,
+        duration_s: nearest_second(end.since_ms(start)).max(billed_s),
+        billed_s,
+        cost: None,
+        currency,
+        cause: refused.cause,
+        trunk: String::new(),
+        node: step.origin.node,
+        epoch: CallEpoch(1),
+        quality: None,
+        charge: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::CallChange;
+    use crate::command::Command;
+    use crate::fixture::*;
+
+    fn attempt(number: u32, start: u64, answer: Option<u64>, end: Option<(u64, Cause)>) -> Attempt {
+        Attempt {
+            number,
+            to: party("102"),
+            start: ClusterTime(start),
+            answer: answer.map(ClusterTime),
+            end: end.map(|(at, cause)| AttemptEnd { at: ClusterTime(at), cause }),
+            quality: None,
+            trunk: String::new(),
+            by: None,
+            charge: None,
+            carriers: Vec::new(),
+        }
+    }
+
+    /// A call that starts at 10,000 and ends at `stamp` with these attempts.
+    fn ended(stamp: u64, attempts: Vec<Attempt>) -> Vec<Cdr> {
+        let mut state = started();
+        run_at(&mut state, 10_000, propose(1, 90, create_call_with(1, CallChange::default())));
+        let change = CallChange { attempts, ..CallChange::default() };
+        let applied = run_at(&mut state, stamp, propose(1, 91, end_call(1, change)));
+        let written = cdrs(&applied);
+        assert_eq!(applied.outcomes, [Ok(Reply::Ended(u32::try_from(written.len()).unwrap()))]);
+        assert_eq!(applied.events.last().unwrap().kind.name(), "call.ended");
+        written
+    }
+
+    fn figures(cdrs: &[Cdr]) -> Vec<(u32, u32, u32, Cause)> {
+        cdrs.iter().map(|c| (c.attempt, c.duration_s, c.billed_s, c.cause)).collect()
+    }
+
+    #[test]
+    fn an_answered_attempt_is_billed_from_its_answer_to_the_nearest_second() {
+        let one = |end| attempt(1, 10_000, Some(13_000), Some((end, Cause::NormalClearing)));
+        assert_eq!(figures(&ended(90_000, vec![one(20_499)])), [(1, 10, 7, Cause::NormalClearing)]);
+        assert_eq!(figures(&ended(90_000, vec![one(20_500)])), [(1, 11, 8, Cause::NormalClearing)]);
+    }
+
+    #[test]
+    fn a_started_answer_counts_one_second() {
+        let short = attempt(1, 10_000, Some(10_100), Some((10_150, Cause::NormalClearing)));
+        assert_eq!(figures(&ended(90_000, vec![short])), [(1, 1, 1, Cause::NormalClearing)]);
+    }
+
+    #[test]
+    fn an_attempt_that_was_not_answered_is_billed_nothing() {
+        let busy = attempt(1, 10_000, None, Some((14_000, Cause::Busy)));
+        let cdrs = ended(90_000, vec![busy]);
+        assert_eq!(figures(&cdrs), [(1, 4, 0, Cause::Busy)]);
+        assert_eq!((cdrs[0].id.as_str(), cdrs[0].answer), ("00000000000000000000000000000001-1", None));
+    }
+
+    #[test]
+    fn attempts_without_an_end_end_at_the_stamp_with_a_fitting_cause() {
+        let open = vec![attempt(1, 10_000, None, None), attempt(2, 10_000, Some(12_000), None)];
+        let expected = [(1, 10, 0, Cause::AnsweredElsewhere), (2, 10, 8, Cause::NormalClearing)];
+        assert_eq!(figures(&ended(20_000, open)), expected);
+        assert_eq!(
+            figures(&ended(20_000, vec![attempt(1, 11_000, None, None)])),
+            [(1, 9, 0, Cause::Cancelled)]
+        );
+    }
+
+    #[test]
+    fn a_call_without_attempts_has_one_cdr() {
+        let cdrs = ended(12_000, vec![]);
+        assert_eq!(figures(&cdrs), [(1, 2, 0, Cause::Cancelled)]);
+        assert_eq!(cdrs[0].to, party("102"));
+    }
+
+    #[test]
+    fn times_of_the_owner_are_kept_between_the_start_of_the_call_and_the_stamp() {
+        let wild = attempt(1, 5, Some(99_999_999), Some((7, Cause::NormalClearing)));
+        let cdrs = ended(20_000, vec![wild]);
+        let times = (cdrs[0].start, cdrs[0].answer, cdrs[0].end);
+        assert_eq!(times, (ClusterTime(10_000), Some(ClusterTime(20_000)), ClusterTime(20_000)));
+    }
+
+    #[test]
+    fn a_refused_call_has_one_cdr_and_no_call() {
+        let mut state = started();
+        let applied = run_at(&mut state, 10_000, propose(1, 90, refuse_call(5, Cause::UnknownNumber)));
+        assert_eq!(applied.outcomes, [Ok(Reply::Ended(1))]);
+        let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
+        assert_eq!(names, ["call.refused"]);
+        assert_eq!(figures(&cdrs(&applied)), [(1, 0, 0, Cause::UnknownNumber)]);
+        assert!(state.calls.active.is_empty());
+    }
+
+    #[test]
+    fn a_refused_call_of_no_tenant_or_with_the_id_of_a_call_is_refused() {
+        let mut state = started();
+        run(&mut state, propose(1, 90, create_call(1)));
+        let exists = Refusal::Exists("call 00000000000000000000000000000001".into());
+        assert_eq!(run(&mut state, propose(1, 91, refuse_call(1, Cause::Busy))).outcomes, [Err(exists)]);
+        let Command::RefuseCall { node_epoch, mut refused } = refuse_call(2, Cause::Busy) else { panic!() };
+        refused.tenant = TenantId(7);
+        let lost = propose(1, 92, Command::RefuseCall { node_epoch, refused });
+        assert_eq!(run(&mut state, lost).outcomes, [Err(Refusal::NoTenant("7".into()))]);
+    }
+}

@@ -1,0 +1,223 @@
+//! Calls whose owner is lost: where two parties talk, or the log has what the caller asked, another node goes on with the
+//! call; the rest ends.
+//!
+//! The successor is of the lost node's site if one there may act, and of those the one with the fewest calls. The call's
+//! epoch rises with its owner, so nothing that the former one still proposes for it is taken.
+//!
+//! When no node may act any more, as after a power cut at both sites, what could go on waits, still its lost owner's: the
+//! first node that holds a lease again takes it, if that is soon.
+
+use std::collections::BTreeMap;
+
+use super::lifecycle::facts;
+use crate::apply::Step;
+use crate::bounds::{SHOWN_NAME_MAX, at_most, invalid};
+use crate::calls::{Attempt, Call, CallChange, CallPhase, Cause};
+use crate::event::{EventKind, Move};
+use crate::ids::*;
+use crate::nodes::{LeaseRecord, NodeRecord, Role};
+use crate::outcome::{Outcome, Reply};
+use crate::tables::{FIRST_APPLY_VERSION, State};
+
+/// Who may be given calls, with how many each has.
+type Successors = BTreeMap<NodeId, usize>;
+
+/// So long after its owner was lost a call is still taken up: after that its phones have hung up, and nobody pays for silence.
+const WAIT_MS: u64 = 60_000;
+
+impl State {
+    /// Moves what can be moved off a node that is lost since `at`; the rest ends as of then. When that is found too late, as
+    /// after a power cut of an hour, nothing is moved off a process that is known to be gone.
+    pub(crate) fn lose_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime, is_proven: bool) {
+        let mut heirs = self.heirs(node);
+        let can_wait = heirs.is_empty();
+        for id in self.calls_of(|owner| owner == node) {
+            let is_late = is_proven && self.is_late(id, at, step.now);
+            let is_movable = !is_late && self.calls.active.get(&id).is_some_and(|call| self.is_movable(call));
+            // Who meet stay together.
+            let others = self.meets_others_at(id, |other| heirs.contains_key(&other));
+            match others.or_else(|| self.least(&heirs, node)).filter(|_| is_movable) {
+                Some(to) => {
+                    *heirs.entry(to).or_default() += 1;
+                    self.move_call(step, id, to, Some(at), is_proven);
+                }
+                None if is_movable && can_wait => {}
+                None => {
+                    self.finish_call_at(step, id, Some(Cause::NodeLost), at);
+                }
+            }
+        }
+    }
+
+    /// A node acts again, whose lease was `former`: it goes on with the calls that wait for one, its own of before and the
+    /// others'.
+    pub(crate) fn take_waiting_calls(
+        &mut self,
+        step: &mut Step<'_>,
+        node: &NodeRecord,
+        former: &LeaseRecord,
+    ) {
+        if node.role != Role::Full {
+            return;
+        }
+        for id in self.calls_of(|owner| owner == node.id || self.is_down(owner)) {
+            let Some(owner) = self.calls.active.get(&id).map(|call| call.owner) else { continue };
+            let lease = if owner == node.id { Some(former) } else { self.nodes.leases.get(&owner) };
+            let lease = lease.copied().unwrap_or_default();
+            let lost = lease.end().min(step.now);
+            if self.is_late(id, lost, step.now) {
+                self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
+            } else {
+                // Of a lease that was begun anew the former process is gone.
+                self.move_call(step, id, node.id, Some(lost), lease.last_renewal == 0);
+            }
+        }
+    }
+
+    /// Ends what is left of a node that is taken out.
+    pub(crate) fn end_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime) {
+        for id in self.calls_of(|owner| owner == node) {
+            self.finish_call_at(step, id, Some(Cause::NodeLost), at);
+        }
+    }
+
+    fn calls_of(&self, is_meant: impl Fn(NodeId) -> bool) -> Vec<CallId> {
+        self.calls.active.values().filter(|call| is_meant(call.owner)).map(|call| call.id).collect()
+    }
+
+    /// Who may go on with a lost node's calls: where all that act are being emptied, they do.
+    fn heirs(&self, lost: NodeId) -> Successors {
+        let successors = self.successors(lost);
+        if !successors.is_empty() {
+            return successors;
+        }
+        self.with_loads(|node| node != lost && self.acts(node))
+    }
+
+    fn successors(&self, lost: NodeId) -> Successors {
+        self.with_loads(|node| node != lost && self.takes_calls(node))
+    }
+
+    fn with_loads(&self, is_meant: impl Fn(NodeId) -> bool) -> Successors {
+        let meant = self.nodes.records.keys().filter(|node| is_meant(**node));
+        let mut successors: Successors = meant.map(|node| (*node, 0)).collect();
+        for call in self.calls.active.values() {
+            if let Some(load) = successors.get_mut(&call.owner) {
+                *load += 1;
+            }
+        }
+        successors
+    }
+
+    /// It may act, is no witness, and is not being emptied.
+    pub(crate) fn takes_calls(&self, node: NodeId) -> bool {
+        self.acts(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
+    }
+
+    pub(crate) fn acts(&self, node: NodeId) -> bool {
+        self.nodes.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
+    }
+
+    /// Who takes calls and has the fewest.
+    pub(crate) fn least_busy(&self) -> Option<NodeId> {
+        self.with_loads(|node| self.takes_calls(node))
+            .into_iter()
+            .min_by_key(|(id, load)| (*load, *id))
+            .map(|(id, _)| id)
+    }
+
+    fn least(&self, successors: &Successors, lost: NodeId) -> Option<NodeId> {
+        let site = |id: NodeId| self.nodes.records.get(&id).map(|node| node.site.as_str());
+        successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
+    }
+
+    /// Another node can go on with the call: both parties talk, or one holds, or one is in a callflow, and the log has their dialogs; or
+    /// it still rings, and the log has what its caller asked.
+    pub fn is_movable(&self, call: &Call) -> bool {
+        let is_known = || call.bridge.keys().all(|leg| self.calls.legs.contains_key(leg));
+        match call.phase {
+            CallPhase::Answered | CallPhase::Held => call.is_joined() && is_known(),
+            CallPhase::Trying | CallPhase::Ringing => call.invite.is_some(),
+        }
+    }
+
+    /// Where the calls of a node that is to be emptied may go: to one of its own site, of the fewest calls.
+    pub fn successor(&self, of: NodeId) -> Option<NodeId> {
+        self.least(&self.successors(of), of)
+    }
+
+    /// The same for one of its calls: who meet stay together.
+    pub fn successor_for(&self, call: CallId, of: NodeId) -> Option<NodeId> {
+        let others = self.meets_others_at(call, |node| node != of && self.takes_calls(node));
+        others.or_else(|| self.successor(of))
+    }
+
+    pub(crate) fn hand_over(
+        &mut self,
+        step: &mut Step<'_>,
+        id: CallId,
+        epoch: CallEpoch,
+        to: NodeId,
+        change: &CallChange,
+    ) -> Outcome {
+        let call = self.owned_call(step, id, epoch)?;
+        if to == call.owner || !self.takes_calls(to) {
+            return Err(invalid("to", "is not a node that takes calls"));
+        }
+        let mut changed = self.checked(call, change, step.now)?;
+        if changed.call.phase < CallPhase::Answered || !changed.call.is_joined() {
+            return Err(invalid("call", "does not talk"));
+        }
+        if self.apply_version > FIRST_APPLY_VERSION && !changed.call.is_in_flow() {
+            // Who hands it over knows that its caller has heard the answer: he need not be told again.
+            changed.call.invite = None;
+        }
+        self.put_changed(step, changed, change.note);
+        self.move_call(step, id, to, None, true);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn drain(&mut self, step: &mut Step<'_>, node: NodeId, on: bool, reason: &str) -> Outcome {
+        at_most("reason", reason, SHOWN_NAME_MAX)?;
+        let record = self.nodes.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
+        record.drain_reason = if on { reason.to_owned() } else { String::new() };
+        if std::mem::replace(&mut record.draining, on) != on {
+            step.event(None, EventKind::NodeDraining(node, on));
+        }
+        match on {
+            true => self.leave_addresses(step, node),
+            false => self.return_addresses(step, node),
+        }
+        Ok(Reply::Done)
+    }
+
+    fn move_call(
+        &mut self,
+        step: &mut Step<'_>,
+        id: CallId,
+        to: NodeId,
+        lost: Option<ClusterTime>,
+        is_proven: bool,
+    ) {
+        let Some(mut call) = self.calls.active.get(&id).cloned() else { return };
+        let from = std::mem::replace(&mut call.owner, to);
+        call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
+        call.lost = lost.filter(|_| self.apply_version > FIRST_APPLY_VERSION);
+        let moved = Move { from, epoch: call.epoch, is_proven };
+        let tenant = call.tenant;
+        step.event(Some(tenant), EventKind::CallMoved(facts(&call), moved));
+        call.wait_again();
+        self.put_call(call);
+        self.serve_queues(step, tenant);
+    }
+
+    /// It is never too late for a paid call: its successor tells the carrier of the end.
+    fn is_late(&self, id: CallId, lost: ClusterTime, now: ClusterTime) -> bool {
+        let is_paid = |one: &Attempt| one.charge.is_some() && one.answer.is_some() && one.end.is_none();
+        now.since_ms(lost) > WAIT_MS
+            && !self.calls.active.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,84 @@
+//! What a lost node made and this cluster never saw.
+
+use crate::apply::{Effect, Step};
+use crate::bounds::{cut_party, invalid};
+use crate::calls::{Cdr, Initiator};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+impl State {
+    /// The call is over here too: one that is up makes CDRs of its own.
+    pub(crate) fn salvage(&mut self, step: &mut Step<'_>, cdr: &Cdr) -> Outcome {
+        if cdr.id != format!("{}-{}", cdr.call, cdr.attempt) {
+            return Err(invalid("id", "is not that of its call and attempt"));
+        }
+        if self.tenant(cdr.tenant).is_none() {
+            return Err(Refusal::NoTenant(cdr.tenant.to_string()));
+        }
+        if cdr.currency.len() > CURRENCY_MAX {
+            return Err(invalid("currency", "is no ISO 4217 code, such as GBP"));
+        }
+        if self.calls.active.contains_key(&cdr.call) {
+            return Err(Refusal::Exists(format!("call {}", cdr.call)));
+        }
+        step.effects.push(Effect::Audit(format!("salvage CDR {}", cdr.id)));
+        let mut cdr = Cdr { from: cut_party(&cdr.from), to: cut_party(&cdr.to), ..cdr.clone() };
+        // The call took place, and nobody has paid it here.
+        if self.billing.accounts.contains_key(&cdr.tenant) {
+            self.settle(step, &mut cdr, Initiator::Payer);
+        }
+        step.effects.push(Effect::Cdr(Box::new(cdr)));
+        Ok(Reply::Done)
+    }
+}
+
+/// An ISO 4217 code.
+const CURRENCY_MAX: usize = 3;
+
+#[cfg(test)]
+mod tests {
+    use crate::archive::Fact;
+    use crate::command::Command;
+    use crate::fixture::*;
+    use crate::*;
+
+    /// As another cluster would have made it.
+    fn lost() -> Cdr {
+        let mut other = started();
+        cdrs(&run_at(&mut other, 10_000, propose(1, 90, refuse_call(5, Cause::UnknownNumber)))).remove(0)
+    }
+
+    fn salvage(cdr: Cdr) -> Command {
+        Command::Salvage { cdr: Box::new(cdr) }
+    }
+
+    #[test]
+    fn a_lost_cdr_comes_into_the_archive_and_the_audit() {
+        let mut state = started();
+        let applied = run(&mut state, propose(1, 90, salvage(lost())));
+        assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
+        assert_eq!(cdrs(&applied), [lost()]);
+        let audited = applied.archive.iter().any(|archived| match &archived.record.fact {
+            Fact::Audit(audit) => audit.action == format!("salvage CDR {}", lost().id),
+            Fact::Cdr(_) | Fact::Event(_) | Fact::Entry(_) => false,
+        });
+        assert!(audited, "{applied:?}");
+    }
+
+    #[test]
+    fn a_cdr_of_a_call_that_is_up_of_no_tenant_or_with_a_wrong_id_is_refused() {
+        let mut state = started();
+        run(&mut state, propose(1, 90, create_call(1)));
+        let up = Cdr { id: format!("{}-1", CallId(1)), call: CallId(1), ..lost() };
+        let strange = Cdr { tenant: TenantId(7), ..lost() };
+        let wrong = Cdr { id: "x".into(), ..lost() };
+        let mut seq = 90;
+        let outcomes = [up, strange, wrong].map(|cdr| {
+            seq += 1;
+            run(&mut state, propose(1, seq, salvage(cdr)))
+        });
+        let refused =
+            outcomes.iter().all(|applied| applied.outcomes[0].is_err() && applied.archive.is_empty());
+        assert!(refused, "{outcomes:?}");
+    }
+}

@@ -1,0 +1,26 @@
+//! Conference rooms, their participants and moderation.
+
+pub(crate) mod moderation;
+pub(crate) mod participant;
+pub(crate) mod room;
+
+use imbl::OrdMap;
+
+use crate::calls::Call;
+use crate::ids::{CallId, ClusterTime, TenantId};
+use crate::tables::State;
+
+pub use participant::{RoomChange, Seat};
+
+/// The replicated tables of conferences.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ConferenceTables {
+    /// Derived: who is in rooms, by tenant, room and since when.
+    pub participants: OrdMap<(TenantId, String, ClusterTime, CallId), ()>,
+}
+
+impl State {
+    pub(crate) fn seat(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
+        call.seat.as_ref().map(|seat| (call.tenant, seat.room.clone(), seat.since, call.id))
+    }
+}

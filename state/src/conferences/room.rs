@@ -1,0 +1,203 @@
+//! Rooms: people meet in them by telephone.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use crate::config::{Kind, Live, Reference, Resource, Unfit, check_name, is_number};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+use crate::tenants::Guesses;
+
+/// A room for conferences. Whoever dials a number that leads there, or is led there by a callflow, hears all others who are in it.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Room {
+    /// Its name.
+    #[n(1)]
+    pub name: String,
+    /// Whoever comes in types these digits first; left out, nobody does.
+    #[n(2)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub pin: String,
+    /// Whoever types these instead leads the conference.
+    #[n(3)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub moderator_pin: String,
+    /// Extensions that lead it, without a PIN.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub moderators: Vec<String>,
+    /// So many people may be in it.
+    #[n(5)]
+    pub members: u32,
+    /// Whether a chime says that somebody comes or goes.
+    #[n(6)]
+    pub chimes: bool,
+    /// Whether who comes in says his name first, and all hear it.
+    #[n(7)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub names: bool,
+    /// Whether what is said there is recorded.
+    #[n(8)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub record: bool,
+    /// Who is called when the first one comes in.
+    #[n(9)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub calls: Vec<String>,
+    /// Whether their phones answer by themselves, and all hear the first one alone, until he leaves.
+    #[n(10)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pages: bool,
+    /// Wrong PINs that the tenant's extensions have typed.
+    #[n(11, since = 2)]
+    #[serde(skip)]
+    pub guesses_inside: Guesses,
+    /// Those of callers from outside. They count apart, so that a stranger locks no colleague out.
+    #[n(12, since = 2)]
+    #[serde(skip)]
+    pub guesses_outside: Guesses,
+}
+
+/// Wrong PINs after which a room takes none, until they are forgotten.
+const GUESSES_MAX: u32 = 20;
+
+impl Room {
+    /// Whether too many wrong PINs have come from this side of late.
+    pub fn refuses_pins(&self, is_outside: bool, now: ClusterTime) -> bool {
+        let guesses = if is_outside { self.guesses_outside } else { self.guesses_inside };
+        guesses.at(now) >= GUESSES_MAX
+    }
+}
+
+/// The most people that a room can have: they are all at one node.
+const MEMBERS_MAX: u32 = 500;
+
+/// The most people that one room calls.
+const CALLED_MAX: usize = 100;
+
+impl Default for Room {
+    fn default() -> Self {
+        Room {
+            name: String::new(),
+            pin: String::new(),
+            moderator_pin: String::new(),
+            moderators: Vec::new(),
+            members: 50,
+            chimes: true,
+            names: false,
+            record: false,
+            calls: Vec::new(),
+            pages: false,
+            guesses_inside: Guesses::default(),
+            guesses_outside: Guesses::default(),
+        }
+    }
+}
+
+impl Resource for Room {
+    const NOUN: &'static str = "room";
+    const KEY: &'static str = "name";
+    const HAS_CALLS: bool = true;
+    const LIVE: &'static [Live] = &[
+        Live { name: "present", what: "who is in it, the first one first", value: present },
+        Live { name: "locked", what: "whether a moderator lets nobody else in", value: locked },
+        Live {
+            name: "pins_refused",
+            what: "from where too many wrong PINs came: inside, outside",
+            value: pins_refused,
+        },
+    ];
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        check_name("name", &self.name)?;
+        for (field, pin) in [("pin", &self.pin), ("moderator_pin", &self.moderator_pin)] {
+            let fits = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
+            if !pin.is_empty() && !fits {
+                return Err(Unfit::new(field, "is not 4 to 12 digits"));
+            }
+        }
+        if !self.moderator_pin.is_empty() && self.pin.is_empty() {
+            return Err(Unfit::new("moderator_pin", "is never asked for where there is no `pin`"));
+        }
+        if !self.pin.is_empty()
+            && (self.moderator_pin.starts_with(&self.pin)
+                || self.pin.starts_with(&self.moderator_pin) && !self.moderator_pin.is_empty())
+        {
+            return Err(Unfit::new(
+                "moderator_pin",
+                "begins like `pin`: nobody could tell which one is typed",
+            ));
+        }
+        if self.calls.len() > CALLED_MAX || !self.calls.iter().all(|number| is_number(number)) {
+            return Err(Unfit::new("calls", format!("are not up to {CALLED_MAX} numbers")));
+        }
+        if !(2..=MEMBERS_MAX).contains(&self.members) {
+            return Err(Unfit::new("members", format!("are not 2 to {MEMBERS_MAX}")));
+        }
+        Ok(())
+    }
+
+    fn goes_with(&self, state: &State, tenant: TenantId) -> Result<(), Unfit> {
+        match self.calls.iter().any(|number| state.is_emergency(tenant, number)) {
+            true => Err(Unfit::new("calls", "have a number for help: only people call there")),
+            false => Ok(()),
+        }
+    }
+
+    /// Another PIN opens the door again.
+    fn keeps(&mut self, former: &Room) {
+        if (&self.pin, &self.moderator_pin) == (&former.pin, &former.moderator_pin) {
+            (self.guesses_inside, self.guesses_outside) = (former.guesses_inside, former.guesses_outside);
+        }
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        let moderators = self.moderators.iter();
+        moderators.map(|number| Reference { kind: Kind::Extension, key: number.clone() }).collect()
+    }
+}
+
+fn present(state: &State, tenant: TenantId, room: &str) -> Value {
+    let seated = state.seated_in(tenant, room).map(|(call, seat)| {
+        let who = state.who_is_served(call);
+        json!({"call": call.id.to_string(), "from": who.number, "from_name": who.name,
+            "since": seat.since.rfc3339(), "moderates": seat.moderates, "muted": seat.muted})
+    });
+    seated.collect()
+}
+
+fn locked(state: &State, tenant: TenantId, room: &str) -> Value {
+    state.is_locked(tenant, room).into()
+}
+
+fn pins_refused(state: &State, tenant: TenantId, room: &str) -> Value {
+    let room = state.find::<Room>(tenant, room);
+    let is_refused = |is_outside| room.is_some_and(|room| room.refuses_pins(is_outside, state.time));
+    [("inside", false), ("outside", true)]
+        .into_iter()
+        .filter_map(|(side, is_outside)| is_refused(is_outside).then_some(side))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn odd_pins_are_refused() {
+        let room = |pin: &str, moderator_pin: &str| {
+            let (pin, moderator_pin) = (pin.to_owned(), moderator_pin.to_owned());
+            Room { name: "board".into(), pin, moderator_pin, ..Room::default() }.check().is_ok()
+        };
+        assert!(room("", "") && room("4711", "") && room("4711", "0815"));
+        assert!(!room("471", "") && !room("47a1", "") && !room("", "4711"));
+        assert!(!room("4711", "47110") && !room("47110", "4711") && !room("4711", "4711"));
+    }
+}

@@ -1,0 +1,170 @@
+//! The apply file: the configuration as an operator writes it, and as `export` gives it back.
+//!
+//! What its lists mean when they leave something out is said by [`super::diff`].
+
+use std::fmt;
+
+use serde::de::{Error, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+use utoipa::ToSchema;
+
+use super::submitted::Given;
+use super::*;
+use crate::ids::TenantId;
+use crate::tables::State;
+
+macro_rules! file {
+    ($($number:tt $list:ident $type:ident,)*) => {
+        /// The replicated configuration, or a part of it.
+        #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+        #[serde(default, deny_unknown_fields)]
+        #[schema(as = ConfigFile)]
+        pub struct WantedConfig {
+            /// Tenants; others are left alone, unless pruned.
+            #[serde(skip_serializing_if = "Option::is_none")]
+            pub tenants: Option<Vec<WantedTenant>>,
+            $(
+                #[doc = concat!("The provider's ", stringify!($list), "; others are left alone, unless pruned.")]
+                #[serde(skip_serializing_if = "Option::is_none")]
+                #[schema(value_type = Option<Vec<$type>>)]
+                pub $list: Option<Vec<Given<$type>>>,
+            )*
+        }
+
+        impl State {
+            /// The configuration as a file, with digests for passwords. Applied to an empty cluster, it makes the same again, but that
+            /// secrets which can be used as they stand are drawn anew there, unless this file has them.
+            pub fn export_config(&self, with_secrets: bool) -> WantedConfig {
+                let tenants = self.tenants.by_name.values().filter_map(|id| Some((*id, self.tenant(*id)?)));
+                let tenants =
+                    tenants.map(|(id, tenant)| WantedTenant::export(self, id, tenant, with_secrets));
+                WantedConfig {
+                    tenants: Some(tenants.collect()),
+                    $($list: Some(exported::<$type>(self, TenantId::PROVIDER, with_secrets)),)*
+                }
+            }
+        }
+    };
+}
+
+crate::for_each_of_provider!(file);
+
+macro_rules! tenant_of_the_file {
+    ($($number:tt $list:ident $type:ident,)*) => {
+        /// A tenant with what belongs to it. A list names some; the others stay, unless pruned.
+        #[derive(Debug, Clone, Default, PartialEq, Serialize, ToSchema)]
+        #[schema(as = TenantFile)]
+        pub struct WantedTenant {
+            /// Its own fields.
+            #[serde(flatten)]
+            #[schema(value_type = Tenant)]
+            pub own: Given<Tenant>,
+            $(
+                #[doc = concat!("Its ", stringify!($list), ".")]
+                #[serde(skip_serializing_if = "Option::is_none")]
+                #[schema(value_type = Option<Vec<$type>>)]
+                pub $list: Option<Vec<Given<$type>>>,
+            )*
+        }
+
+        impl WantedTenant {
+            /// A tenant as it is, with all it has.
+            fn export(state: &State, id: TenantId, tenant: &Tenant, with_secrets: bool) -> WantedTenant {
+                WantedTenant {
+                    own: Given::all(&with_present_balance(state, id, tenant)),
+                    $($list: Some(exported::<$type>(state, id, with_secrets)),)*
+                }
+            }
+
+            /// Reads the value of a list or of one of its own fields.
+            fn read<'de, A: MapAccess<'de>>(&mut self, name: String, from: &mut A) -> Result<(), A::Error> {
+                match name.as_str() {
+                    $(
+                        stringify!($list) => match self.$list.replace(from.next_value()?) {
+                            Some(_) => Err(A::Error::custom(format!("{name} is there twice"))),
+                            None => Ok(()),
+                        },
+                    )*
+                    _ => self.own.read(name, from),
+                }
+            }
+        }
+    };
+}
+
+crate::for_each_belonging!(tenant_of_the_file);
+
+impl<'de> Deserialize<'de> for WantedTenant {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Fields)
+    }
+}
+
+struct Fields;
+
+impl<'de> Visitor<'de> for Fields {
+    type Value = WantedTenant;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a tenant's fields and lists")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WantedTenant, A::Error> {
+        let mut tenant = WantedTenant::default();
+        while let Some(name) = map.next_key()? {
+            tenant.read(name, &mut map)?;
+        }
+        Ok(WantedTenant { own: tenant.own.check()?, ..tenant })
+    }
+}
+
+/// A cluster that is made from the file must not give spent money back.
+fn with_present_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant {
+    let mut tenant = tenant.clone();
+    if let Some((terms, account)) = tenant.account.as_mut().zip(state.billing.accounts.get(&id)) {
+        terms.balance = account.balance;
+    }
+    tenant
+}
+
+fn exported<T: Listed>(state: &State, owner: TenantId, with_secrets: bool) -> Vec<Given<T>> {
+    let shown = |one: &T| {
+        let mut one = one.clone();
+        if !with_secrets {
+            one.conceal();
+        }
+        Given::all(&one)
+    };
+    state.all_of(owner).map(shown).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<WantedConfig, String> {
+        serde_json::from_str(text).map_err(|e| e.to_string())
+    }
+
+    #[test]
+    fn a_file_is_read_with_what_is_left_out_told_from_what_is_empty() {
+        let text = r#"{"tenants":[{"name":"acme","limits":{"calls":2},"dial_rules":null,"extensions":[],"numbers":[{"number":"+44"}]},{"name":"globex"}]}"#;
+        let file = read(text).unwrap();
+        assert_eq!(serde_json::to_string(&file).unwrap(), text);
+        let acme = &file.tenants.unwrap()[0];
+        assert_eq!((acme.extensions.as_deref(), acme.devices.as_deref()), (Some(&[][..]), None));
+        assert_eq!(acme.own.over(None).unwrap().limits, Limits { calls: Some(2), ..Limits::default() });
+    }
+
+    #[test]
+    fn an_unknown_key_is_an_error_that_names_it() {
+        for text in [
+            r#"{"tennants": []}"#,
+            r#"{"tenants": [{"name": "a", "tennants": 1}]}"#,
+            r#"{"tenants": [{"name": "a", "limits": {"tennants": 1}}]}"#,
+            r#"{"tenants": [{"name": "a", "extensions": [{"number": "1", "tennants": 1}]}]}"#,
+        ] {
+            assert!(read(text).unwrap_err().contains("unknown field `tennants`"), "{text}");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Who this switch is to somebody else's server.
+
+use serde::{Deserialize, Serialize};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use super::Unfit;
+use crate::tenants::device::Secret;
+
+/// By which this switch proves itself at a server.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Login {
+    /// User name.
+    #[n(1)]
+    pub username: String,
+    /// Password; left out, it stays.
+    #[n(2)]
+    #[serde(skip_serializing_if = "Secret::is_none")]
+    #[schema(write_only)]
+    pub password: Secret,
+    /// It registers at the carrier, which then sends calls to where it is.
+    #[n(3, since = 2)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub register: bool,
+}
+
+impl Login {
+    pub(crate) fn check(&self) -> Result<(), Unfit> {
+        let fits = |text: &str| (1..=128).contains(&text.len()) && !text.contains(['"', '\\', '\r', '\n']);
+        match (fits(&self.username), fits(&self.password.0)) {
+            (true, true) => Ok(()),
+            (false, _) => Err(Unfit::new("auth", "has no username of 1 to 128 bytes without quotes")),
+            (true, false) => {
+                let why = "has no password of 1 to 128 bytes without quotes (an export has passwords with --with-secrets)";
+                Err(Unfit::new("auth", why))
+            }
+        }
+    }
+}
+
+/// The same user keeps the password that is left out.
+pub(crate) fn complete(now: &mut Option<Login>, former: Option<&Login>) {
+    if let (Some(now), Some(former)) = (now, former)
+        && now.password.is_none()
+        && now.username == former.username
+    {
+        now.password = former.password.clone();
+    }
+}

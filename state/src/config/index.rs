@@ -1,0 +1,96 @@
+//! Lookups in the configuration, and the indexes of its unique values and references.
+
+use std::sync::Arc;
+
+use imbl::OrdMap;
+
+use crate::config::{Kind, Listed, Reference};
+use crate::ids::{FileHash, TenantId};
+use crate::tables::State;
+
+/// The derived indexes of the configuration.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ConfigIndex {
+    /// Derived: what only one resource of a kind may have, with its tenant and key.
+    pub claims: OrdMap<(Kind, String), (TenantId, String)>,
+    /// Derived: which resource of a tenant is referred to, and by which.
+    pub references: OrdMap<(TenantId, Reference, Reference), ()>,
+}
+
+impl State {
+    /// A resource of a tenant.
+    pub fn find<T: Listed>(&self, tenant: TenantId, key: &str) -> Option<&T> {
+        T::rows(&self.config).get(&(tenant, key.to_owned())).map(|one| &**one)
+    }
+
+    /// The resources of a tenant, in the order of their keys.
+    pub fn all_of<T: Listed>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
+        let rows = T::rows(&self.config).range((tenant, String::new())..);
+        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
+    }
+
+    /// The files that something here needs: the nodes keep these.
+    pub fn files(&self) -> impl Iterator<Item = FileHash> {
+        let objects = self.config.objects.values().map(|object| object.hash);
+        let messages = self.config.messages.values().map(|message| message.sound);
+        objects
+            .chain(messages)
+            .chain(self.config.recordings.values().map(|recording| recording.sound))
+            .chain(self.config.rate_tables.values().map(|table| table.file))
+            .chain(self.config.invoices.values().map(|invoice| invoice.document))
+    }
+
+    /// Which resources of a tenant refer to this one.
+    pub fn referring_to<'a>(
+        &'a self,
+        tenant: TenantId,
+        to: &Reference,
+    ) -> impl Iterator<Item = &'a Reference> + use<'a> {
+        let first = Reference { kind: Kind::FIRST, key: String::new() };
+        let (from, to) = ((tenant, to.clone(), first), to.clone());
+        let rows = self.index.references.range(from..).map(|(row, ())| row);
+        rows.take_while(move |(of, other, _)| *of == tenant && *other == to).map(|(_, _, by)| by)
+    }
+
+    /// Gives its former self.
+    pub(crate) fn put_resource<T: Listed>(&mut self, tenant: TenantId, now: T) -> Option<Arc<T>> {
+        let former = self.take_resource::<T>(tenant, now.key());
+        if T::IS_TENANT {
+            self.tenants.by_name.insert(now.key().to_owned(), tenant);
+        }
+        self.refer(tenant, &now);
+        T::rows_mut(&mut self.config).insert((tenant, now.key().to_owned()), Arc::new(now));
+        former
+    }
+
+    pub(crate) fn take_resource<T: Listed>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
+        let former = T::rows_mut(&mut self.config).remove(&(tenant, key.to_owned()))?;
+        if T::IS_TENANT {
+            self.tenants.by_name.remove(key);
+        }
+        if let Some(claim) = former.claim() {
+            self.index.claims.remove(&(T::KIND, claim.to_owned()));
+        }
+        if let Some(hash) = former.secret_hash() {
+            self.tenants.tokens.remove(&(hash, tenant, key.to_owned()));
+        }
+        for to in former.refers_to() {
+            let by = Reference { kind: T::KIND, key: key.to_owned() };
+            self.index.references.remove(&(to.kind.owner(tenant), to, by));
+        }
+        Some(former)
+    }
+
+    pub(crate) fn refer<T: Listed>(&mut self, tenant: TenantId, one: &T) {
+        if let Some(claim) = one.claim() {
+            self.index.claims.insert((T::KIND, claim.to_owned()), (tenant, one.key().to_owned()));
+        }
+        if let Some(hash) = one.secret_hash() {
+            self.tenants.tokens.insert((hash, tenant, one.key().to_owned()), ());
+        }
+        for to in one.refers_to() {
+            let by = Reference { kind: T::KIND, key: one.key().to_owned() };
+            self.index.references.insert((to.kind.owner(tenant), to, by), ());
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Nodes of the cluster: leases, service addresses, cluster time, the cluster key, and exactly-once commands.
+
+pub(crate) mod cluster_key;
+pub(crate) mod dedup;
+pub(crate) mod idempotency;
+pub mod lease;
+pub(crate) mod lifecycle;
+pub(crate) mod record;
+pub(crate) mod service_address;
+pub(crate) mod time;
+
+use std::net::IpAddr;
+
+use imbl::OrdMap;
+use tandem_record::Record;
+
+use crate::command::Principal;
+use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};
+use crate::outcome::Outcome;
+use crate::tables::State;
+
+pub use record::{LeaseEnd, LeaseRecord, Mark, NodeRecord, Role, ServiceAddress, is_node_name};
+
+/// The replicated tables of nodes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct NodeTables {
+    /// Members and former members that still have calls or bindings.
+    pub records: OrdMap<NodeId, NodeRecord>,
+    /// One for each node.
+    pub leases: OrdMap<NodeId, LeaseRecord>,
+    /// SIP addresses that outlive their nodes.
+    pub service_addresses: OrdMap<IpAddr, ServiceAddress>,
+    /// Outcomes per node, so that a retried command applies once.
+    pub windows: OrdMap<NodeId, Window>,
+    /// Idempotency keys: of API clients for 24 h, of nodes for ten minutes.
+    pub idempotency: OrdMap<(Principal, String), KeptReply>,
+    /// Derived: idempotency keys by expiry, for `Tick`.
+    pub key_expiries: OrdMap<(ClusterTime, Principal, String), ()>,
+    /// Derived: how many of the idempotency keys are of nodes.
+    pub node_keys: usize,
+    /// Which cluster key seals; `None`: the one that `init` made. The keys themselves are never in the state.
+    pub cluster_key: Option<KeyId>,
+    /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
+    /// cluster publishes have them. Use [`State::node_name`].
+    pub names: OrdMap<NodeId, String>,
+}
+
+/// The outcomes that one node may still ask for.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
+pub struct Window {
+    /// The latest incarnation seen.
+    #[n(1)]
+    pub incarnation: Incarnation,
+    /// Below this nothing is kept.
+    #[n(2)]
+    pub low_water: u64,
+    /// By sequence number.
+    #[n(3)]
+    pub outcomes: OrdMap<u64, Outcome>,
+}
+
+/// A reply kept under an idempotency key.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct KeptReply {
+    /// SHA-256 of the request.
+    #[n(1)]
+    pub body_hash: [u8; 32],
+    /// What it was answered.
+    #[n(2)]
+    pub outcome: Outcome,
+    /// Dropped then.
+    #[n(3)]
+    pub expires: ClusterTime,
+}
+
+pub(crate) fn is_of_node(principal: &Principal) -> bool {
+    match principal {
+        Principal::Node(_) => true,
+        Principal::Token(_) => false,
+    }
+}
+
+impl State {
+    /// The name of a present or former node, or its id if the name is unknown.
+    pub fn node_name(&self, id: NodeId) -> String {
+        let name = self.nodes.records.get(&id).map(|node| &node.name).or_else(|| self.nodes.names.get(&id));
+        name.map_or_else(|| id.to_string(), String::clone)
+    }
+
+    /// Whether a node's lease has ended.
+    pub fn is_down(&self, node: NodeId) -> bool {
+        !self.nodes.leases.get(&node).is_some_and(|lease| lease.stands)
+    }
+
+    pub(crate) fn put_key(&mut self, row: (Principal, String), kept: KeptReply) {
+        self.nodes.key_expiries.insert((kept.expires, row.0.clone(), row.1.clone()), ());
+        let of_node = usize::from(is_of_node(&row.0));
+        if self.nodes.idempotency.insert(row, kept).is_none() {
+            self.nodes.node_keys += of_node;
+        }
+    }
+
+    /// Forgets a key whose time is over.
+    pub(crate) fn take_key(&mut self, (expires, principal, key): (ClusterTime, Principal, String)) {
+        let of_node = usize::from(is_of_node(&principal));
+        self.nodes.key_expiries.remove(&(expires, principal.clone(), key.clone()));
+        if self.nodes.idempotency.remove(&(principal, key)).is_some() {
+            self.nodes.node_keys = self.nodes.node_keys.saturating_sub(of_node);
+        }
+    }
+}

@@ -1,0 +1,310 @@
+//! Service addresses: when a node is lost, another one of its site that has such addresses itself holds its own too, by the entry that
+//! ends the lease. So what phones behind translators know of their node stays true, and no binding is rewritten. A node that was emptied
+//! gives them up when it is told once more that it is to be.
+
+use std::net::IpAddr;
+
+use crate::apply::Step;
+use crate::bounds::{ADDRESSES_MAX, invalid};
+use crate::event::{AddressMove, EventKind};
+use crate::ids::*;
+use crate::nodes::{NodeRecord, ServiceAddress};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+impl State {
+    pub(crate) fn serve_phones(
+        &mut self,
+        step: &mut Step<'_>,
+        node_epoch: NodeEpoch,
+        addresses: &[IpAddr],
+    ) -> Outcome {
+        let node = self.acting_node(step, node_epoch)?.id;
+        if addresses.len() > ADDRESSES_MAX {
+            return Err(invalid("addresses", format!("are more than {ADDRESSES_MAX}")));
+        }
+        let taken = |address: &&IpAddr| {
+            self.nodes.service_addresses.get(*address).is_some_and(|known| known.home != node)
+        };
+        if let Some(address) = addresses.iter().find(taken) {
+            let home = self.nodes.service_addresses.get(address).map_or(node, |known| known.home);
+            return Err(Refusal::Taken { what: format!("address {address}"), owner: format!("node {home}") });
+        }
+        for former in
+            self.addresses_where(|address, known| known.home == node && !addresses.contains(&address))
+        {
+            self.nodes.service_addresses.remove(&former);
+        }
+        for address in addresses {
+            self.nodes
+                .service_addresses
+                .entry(*address)
+                .or_insert(ServiceAddress { home: node, holder: node });
+        }
+        self.return_addresses(step, node);
+        if !addresses.is_empty() {
+            let is_left =
+                |_, known: &ServiceAddress| self.is_down(known.holder) && self.share_a_site(known.home, node);
+            for address in self.addresses_where(is_left) {
+                self.give(step, address, node);
+            }
+        }
+        self.recount_held();
+        step.event(None, EventKind::NodeServing(node));
+        Ok(Reply::Done)
+    }
+
+    /// A node that is to be emptied, and has no calls any more, needs no address: phones go on at a node that takes calls, if its site has
+    /// one.
+    pub(crate) fn leave_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
+        if !self.is_emptied(node) {
+            return;
+        }
+        let held = self.addresses_where(|_, known| known.holder == node);
+        for address in &held {
+            if let Some(heir) = self.heir_of(*address, node).filter(|heir| self.takes_calls(*heir)) {
+                self.give(step, *address, heir);
+            }
+        }
+        if !held.is_empty() {
+            self.recount_held();
+        }
+    }
+
+    /// A node has its own addresses again, unless it is emptied and another one holds them.
+    pub(crate) fn return_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
+        for address in self.addresses_where(|_, known| known.home == node) {
+            let holder = self.nodes.service_addresses.get(&address).map(|known| known.holder);
+            if !self.is_emptied(node) || holder.is_none_or(|holder| !self.acts(holder)) {
+                self.give(step, address, node);
+            }
+        }
+        self.recount_held();
+    }
+
+    fn is_emptied(&self, node: NodeId) -> bool {
+        let is_draining = self.nodes.records.get(&node).is_some_and(|record| record.draining);
+        is_draining && !self.calls.active.values().any(|call| call.owner == node)
+    }
+
+    /// What a node that is lost held goes to another one. Where its site has none, it waits for the next that serves phones.
+    pub(crate) fn lose_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
+        let held = self.addresses_where(|_, known| known.holder == node);
+        for address in &held {
+            if let Some(heir) = self.heir_of(*address, node) {
+                self.give(step, *address, heir);
+            }
+        }
+        if !held.is_empty() {
+            self.recount_held();
+        }
+    }
+
+    /// A node is taken out, and its addresses with it. What it held of others goes back to them.
+    pub(crate) fn forget_addresses(&mut self, node: NodeId) {
+        for address in self.addresses_where(|_, known| known.home == node) {
+            self.nodes.service_addresses.remove(&address);
+        }
+        for address in self.addresses_where(|_, known| known.holder == node) {
+            if let Some(known) = self.nodes.service_addresses.get_mut(&address) {
+                known.holder = known.home;
+            }
+        }
+        self.recount_held();
+    }
+
+    /// Of the nodes that may act, of the address's own site, that have such addresses themselves: one that is not being emptied, with
+    /// the fewest.
+    fn heir_of(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
+        let home = self.nodes.service_addresses.get(&address)?.home;
+        let can_hold = |node: NodeId| self.nodes.service_addresses.values().any(|known| known.home == node);
+        let heirs = self.nodes.records.values().filter(|record| record.id != lost && self.acts(record.id));
+        let heirs = heirs.filter(|record| self.share_a_site(record.id, home) && can_hold(record.id));
+        let load =
+            |node: NodeId| self.nodes.service_addresses.values().filter(|known| known.holder == node).count();
+        let order = |record: &&NodeRecord| (record.draining, record.id != home, load(record.id), record.id);
+        heirs.min_by_key(order).map(|record| record.id)
+    }
+
+    /// Whether any other node could be given this address, were `holder` lost. If none could, `holder` may keep the
+    /// address without a lease.
+    pub fn can_address_move(&self, address: IpAddr, holder: NodeId) -> bool {
+        let Some(home) = self.nodes.service_addresses.get(&address).map(|known| known.home) else {
+            return false;
+        };
+        self.nodes
+            .service_addresses
+            .values()
+            .any(|other| other.home != holder && self.share_a_site(other.home, home))
+    }
+
+    fn share_a_site(&self, one: NodeId, other: NodeId) -> bool {
+        let site = |node: NodeId| self.nodes.records.get(&node).map(|record| record.site.as_str());
+        site(one) == site(other)
+    }
+
+    fn addresses_where(&self, is_meant: impl Fn(IpAddr, &ServiceAddress) -> bool) -> Vec<IpAddr> {
+        self.nodes
+            .service_addresses
+            .iter()
+            .filter(|(address, known)| is_meant(**address, known))
+            .map(|(address, _)| *address)
+            .collect()
+    }
+
+    fn give(&mut self, step: &mut Step<'_>, address: IpAddr, to: NodeId) {
+        let Some(known) = self.nodes.service_addresses.get_mut(&address) else { return };
+        let from = std::mem::replace(&mut known.holder, to);
+        if from != to {
+            step.event(None, EventKind::AddressMoved(AddressMove { address, from, to }));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::CallChange;
+    use crate::command::Command;
+    use crate::fixture::*;
+
+    const OWN: [&str; 2] = ["192.0.2.11", "192.0.2.12"];
+
+    fn ip(text: &str) -> IpAddr {
+        text.parse().unwrap()
+    }
+
+    fn serve(node: u64, epoch: u64, seq: u64, addresses: &[&str]) -> crate::Proposal {
+        let addresses = addresses.iter().map(|text| ip(text)).collect();
+        propose(node, seq, Command::ServePhones { node_epoch: NodeEpoch(epoch), addresses })
+    }
+
+    /// Nodes 1 and 2 of one site, each with an address.
+    fn serving() -> State {
+        let mut state = started();
+        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        for (node, address) in (1..).zip(OWN) {
+            let applied = run(&mut state, serve(node, 1, 70, &[address]));
+            assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
+            assert_eq!(applied.events[0].kind, EventKind::NodeServing(NodeId(node)));
+        }
+        state
+    }
+
+    fn holders(state: &State) -> Vec<u64> {
+        state.nodes.service_addresses.values().map(|known| known.holder.0).collect()
+    }
+
+    fn moves(applied: &crate::Applied) -> Vec<(IpAddr, u64, u64)> {
+        let moved = applied.events.iter().filter_map(|event| match &event.kind {
+            EventKind::AddressMoved(moved) => Some((moved.address, moved.from.0, moved.to.0)),
+            _ => None,
+        });
+        moved.collect()
+    }
+
+    #[test]
+    fn the_entry_that_ends_a_lease_gives_the_nodes_address_to_its_neighbour_and_it_has_it_back_when_it_serves()
+     {
+        let mut state = serving();
+        let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
+        assert_eq!(moves(&ended), [(ip(OWN[0]), 1, 2)]);
+        assert_eq!(holders(&state), [2, 2]);
+        run(&mut state, propose(1, 0, renew(2, 2)));
+        assert_eq!(holders(&state), [2, 2], "its sockets are not open yet");
+        let back = run(&mut state, serve(1, 2, 71, &OWN[..1]));
+        assert_eq!(moves(&back), [(ip(OWN[0]), 2, 1)]);
+    }
+
+    #[test]
+    fn a_node_that_was_emptied_gives_its_address_up_and_has_it_again_when_it_takes_calls() {
+        let mut state = serving();
+        let mut seq = 90;
+        let mut drain = |node: u64, on: bool| {
+            seq += 1;
+            propose(node, seq, Command::Drain { node: NodeId(node), on, reason: String::new() })
+        };
+        run(&mut state, propose(1, 76, create_call(1)));
+        run(&mut state, drain(1, true));
+        assert_eq!(holders(&state), [1, 2], "a call's phones know it by this");
+        run(&mut state, propose(1, 77, end_call(1, CallChange::default())));
+        assert_eq!(holders(&state), [1, 2], "its phones may not have heard yet who has it now");
+        assert_eq!(moves(&run(&mut state, drain(1, true))), [(ip(OWN[0]), 1, 2)]);
+        run(&mut state, serve(1, 1, 78, &OWN[..1]));
+        assert_eq!(holders(&state), [2, 2], "it is emptied all the same");
+        assert_eq!(moves(&run(&mut state, drain(1, false))), [(ip(OWN[0]), 2, 1)]);
+
+        assert_eq!(moves(&run(&mut state, drain(1, true))), [(ip(OWN[0]), 1, 2)], "it has no calls");
+        run(&mut state, drain(2, true));
+        assert_eq!(holders(&state), [2, 2], "nobody else of its site takes calls");
+    }
+
+    #[test]
+    fn a_binding_by_a_service_address_follows_it_without_being_rewritten() {
+        let mut state = serving();
+        let local = std::net::SocketAddr::new(ip(OWN[0]), 5060);
+        let by_address = |node: u64, cseq: u32, replaces| {
+            let Command::Bind { node_epoch, mut binding, .. } = bind("101", cseq) else { panic!("no Bind") };
+            binding.flow.local = local;
+            propose(node, 80 + u64::from(cseq), Command::Bind { node_epoch, binding, replaces })
+        };
+        assert!(run(&mut state, by_address(1, 1, None)).outcomes[0].is_ok());
+        let before = state.registrations.bindings.clone();
+        run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
+        assert_eq!(
+            (state.registrations.bindings.clone(), state.held_by(NodeId(1)), state.held_by(NodeId(2))),
+            (before, 0, 1)
+        );
+        let revision = state.registrations.bindings.values().next().unwrap().revision;
+        assert!(
+            run(&mut state, by_address(2, 2, Some(revision))).outcomes[0].is_ok(),
+            "its holder may change it"
+        );
+    }
+
+    #[test]
+    fn who_has_no_such_address_or_is_of_another_site_holds_none() {
+        let mut state = started();
+        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        run(&mut state, serve(1, 1, 70, &OWN[..1]));
+        let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
+        assert_eq!((moves(&ended), holders(&state)), (vec![], vec![1]), "node 2 has no [service]");
+        let late = run(&mut state, serve(2, 1, 71, &OWN[1..]));
+        assert_eq!(moves(&late), [(ip(OWN[0]), 1, 2)], "what nobody holds is taken by the next");
+
+        let mut state = serving();
+        state.nodes.records.get_mut(&NodeId(2)).unwrap().site = "west".into();
+        let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
+        assert_eq!((moves(&ended), holders(&state)), (vec![], vec![1, 2]));
+    }
+
+    #[test]
+    fn an_address_can_move_only_where_its_site_has_another_node_with_a_service_address() {
+        let mut state = serving();
+        assert!(state.can_address_move(ip(OWN[0]), NodeId(1)));
+        run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
+        assert!(state.can_address_move(ip(OWN[0]), NodeId(2)), "its home may come back");
+        state.nodes.records.get_mut(&NodeId(2)).unwrap().site = "west".into();
+        assert!(!state.can_address_move(ip(OWN[1]), NodeId(2)));
+    }
+
+    #[test]
+    fn an_address_has_one_home_and_goes_with_it() {
+        let mut state = serving();
+        let twice = run(&mut state, serve(2, 1, 72, &OWN)).outcomes;
+        assert_eq!(
+            twice,
+            [Err(Refusal::Taken {
+                what: format!("address {}", OWN[0]),
+                owner: format!("node {}", NodeId(1))
+            })]
+        );
+        run(&mut state, serve(2, 1, 73, &["2001:db8::1"]));
+        assert_eq!(
+            state.nodes.service_addresses.keys().copied().collect::<Vec<_>>(),
+            [ip(OWN[0]), ip("2001:db8::1")]
+        );
+        run(&mut state, propose(2, 74, Command::NodeRemoved { node: NodeId(1) }));
+        assert_eq!(state.nodes.service_addresses.keys().copied().collect::<Vec<_>>(), [ip("2001:db8::1")]);
+    }
+}

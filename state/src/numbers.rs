@@ -1,0 +1,23 @@
+//! Phone numbers: DIDs, country calling codes and number classes.
+
+pub(crate) mod calling_code;
+pub(crate) mod class;
+pub(crate) mod did;
+
+use crate::config::{Kind, Number};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+impl State {
+    /// An outside number, in E.164 form, and whose it is.
+    pub fn outside_number(&self, number: &str) -> Option<(TenantId, &Number)> {
+        let (tenant, key) = self.index.claims.get(&(Kind::Number, number.to_owned()))?;
+        Some((*tenant, self.find(*tenant, key)?))
+    }
+
+    /// Whether somebody who dials this needs help: no rule and no limit stands in its way.
+    pub fn is_emergency(&self, tenant: TenantId, dialled: &str) -> bool {
+        let rules = self.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+        rules.is_some_and(|rules| rules.emergency.iter().any(|number| number == dialled))
+    }
+}

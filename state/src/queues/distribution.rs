@@ -1,0 +1,395 @@
+//! Queues: who waits, who has time, and who is offered to whom.
+//!
+//! A caller is in a queue while his call stands at a step that says so: nothing else puts him there or takes him out, so that no caller
+//! is lost and none stays behind. Offers are made here, in the order of the log, so that all nodes know of the same one and nobody is
+//! offered two callers. The call's owner rings whom it is told.
+
+use tandem_callflow::{QueueStand, Stand};
+
+use crate::apply::Step;
+use crate::bounds::{SHOWN_NAME_MAX, at_most, invalid};
+use crate::calls::lifecycle::facts;
+use crate::calls::{Attempt, Call, StepKind};
+use crate::config::{Kind, Queue, QueueAgent, QueueStrategy, Reference};
+use crate::event::{CallFacts, EventKind, QueueNews, QueueStep};
+use crate::ids::*;
+use crate::outcome::{Outcome, Reply};
+use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued};
+use crate::tables::State;
+
+/// Who did not take a call is offered none for so long; each time in a row that is twice as long, up to the most.
+const MISSED_MS: u64 = 10_000;
+/// See [`MISSED_MS`].
+const MISSED_MS_MAX: u64 = 320_000;
+/// So many callers let one pass at most who needs no skill that they need.
+const PASSED_MAX: usize = 100;
+
+impl Call {
+    /// Where its callflow has its caller wait.
+    fn stands_in_queue(&self) -> Option<&QueueStand> {
+        match &self.program.path.last()?.kind {
+            StepKind::Named(Stand::Wait(stand)) => Some(stand),
+            StepKind::Named(_) | StepKind::Dial { .. } => None,
+        }
+    }
+
+    /// Who rings for its caller rings no more: the node that had them ring has lost the call.
+    pub(crate) fn wait_again(&mut self) {
+        if let Some(Queued { stage: stage @ QueueStage::Offered(_), .. }) = &mut self.queued {
+            *stage = QueueStage::Waits;
+        }
+    }
+
+    /// Who has answered its caller: one of these, or somebody who was quicker.
+    fn taken_by(&self, offered: &[String]) -> Option<&str> {
+        if self.is_in_flow() {
+            return None;
+        }
+        let talks = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
+        let talking = self.attempts.values().rev().filter(talks).map(|attempt| attempt.to.number.as_str());
+        let is_offered = |one: &&str| offered.iter().any(|other| other == one);
+        talking.clone().find(is_offered).or_else(|| talking.clone().next())
+    }
+}
+
+impl State {
+    /// What has become of a caller in his queue, by where his call stands now. Its legs are in their table.
+    pub(crate) fn follow_queue(&mut self, step: &mut Step<'_>, call: &mut Call) {
+        let stand = call.stands_in_queue().cloned();
+        match (call.queued.take(), stand) {
+            (None, None) => {}
+            (Some(queued), Some(stand)) if stand.is_called_back => self.postpone(step, call, queued, &stand),
+            (None, Some(stand)) if stand.is_called_back => {}
+            (None, Some(stand)) => self.join_queue(step, call, stand.queue),
+            (Some(queued), Some(stand)) if queued.queue == stand.queue => {
+                call.queued = Some(self.still_queued(step, call, queued, stand.in_vain));
+            }
+            (Some(queued), stand) => {
+                self.out_of_queue(step, call, queued);
+                if let Some(stand) = stand {
+                    self.join_queue(step, call, stand.queue);
+                }
+            }
+        }
+    }
+
+    fn join_queue(&mut self, step: &mut Step<'_>, call: &mut Call, queue: String) {
+        if let Some(queued) = self.kept_place(step.now, call, &queue) {
+            self.tell_queue(step, call, &queued, QueueStep::Returned);
+            call.queued = Some(queued);
+            return;
+        }
+        self.queues.last_position = self.queues.last_position.saturating_add(1);
+        let queued = Queued {
+            queue,
+            place: self.queues.last_position,
+            since: step.now,
+            in_vain: 0,
+            stage: QueueStage::Waits,
+        };
+        self.tell_queue(step, call, &queued, QueueStep::Joined);
+        let places = self.find::<Queue>(call.tenant, &queued.queue).and_then(|queue| queue.places);
+        let is_full =
+            places.is_some_and(|places| self.waiting_before(call.tenant, &queued.queue, None) >= places);
+        call.queued = Some(if is_full { self.turn_away(step, call, queued, "full") } else { queued });
+    }
+
+    fn still_queued(&mut self, step: &mut Step<'_>, call: &Call, mut queued: Queued, in_vain: u32) -> Queued {
+        if in_vain <= queued.in_vain {
+            return queued;
+        }
+        queued.in_vain = in_vain;
+        let QueueStage::Offered(to) = &queued.stage else { return queued };
+        let to = to.clone();
+        queued.stage = QueueStage::Waits;
+        to.iter().for_each(|agent| self.has_missed(step.now, call.tenant, agent));
+        self.tell_queue(step, call, &queued, QueueStep::Missed(to));
+        queued
+    }
+
+    /// His callflow has gone on, or somebody talks to him.
+    fn out_of_queue(&mut self, step: &mut Step<'_>, call: &mut Call, mut queued: Queued) {
+        let offered = match &queued.stage {
+            QueueStage::Served(by, answered) => {
+                let (by, answered) = (by.clone(), *answered);
+                let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg));
+                if legs.any(|leg| leg.party.number == by) {
+                    call.queued = Some(queued);
+                } else {
+                    self.has_served(step, call, &queued, by, answered);
+                }
+                return;
+            }
+            QueueStage::Offered(to) => to.clone(),
+            QueueStage::Waits | QueueStage::Over(_) => Vec::new(),
+        };
+        let Some(by) = call.taken_by(&offered).map(str::to_owned) else {
+            return self.tell_queue(step, call, &queued, QueueStep::Left);
+        };
+        if let Some(agent) = self.queues.agents.get_mut(&(call.tenant, by.clone())) {
+            agent.missed = 0;
+        }
+        queued.stage = QueueStage::Served(by.clone(), step.now);
+        let within_ms =
+            self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
+        let in_time = step.now.since_ms(queued.since) <= within_ms;
+        self.tell_queue(step, call, &queued, QueueStep::Answered { by, in_time });
+        call.queued = Some(queued);
+    }
+
+    /// The call is over, and out of the tables.
+    pub(crate) fn leave_queue(&mut self, step: &mut Step<'_>, call: &mut Call) {
+        let Some(queued) = call.queued.take() else { return };
+        match &queued.stage {
+            QueueStage::Served(by, answered) => {
+                let (by, answered) = (by.clone(), *answered);
+                self.has_served(step, call, &queued, by, answered);
+            }
+            QueueStage::Waits | QueueStage::Offered(_) => {
+                self.tell_queue(step, call, &queued, QueueStep::Abandoned);
+            }
+            QueueStage::Over(_) => self.tell_queue(step, call, &queued, QueueStep::Left),
+        }
+    }
+
+    fn has_served(
+        &mut self,
+        step: &mut Step<'_>,
+        call: &Call,
+        queued: &Queued,
+        by: String,
+        answered: ClusterTime,
+    ) {
+        let rests_ms = self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
+        // Whoever was quicker than the queue's agents has no rest after it.
+        if self.is_agent(call.tenant, &by) {
+            let agent = self.queues.agents.entry((call.tenant, by.clone())).or_default();
+            agent.served = step.now;
+            agent.rests_until = agent.rests_until.max(step.now.plus_ms(rests_ms));
+        }
+        self.tell_queue(step, call, queued, QueueStep::Served { by, answered, rests_ms });
+    }
+
+    /// An agent did not take a call: he is left alone for a while.
+    fn has_missed(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
+        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
+        let rest_ms =
+            MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
+        agent.missed = agent.missed.saturating_add(1).min(10);
+        agent.rests_until = agent.rests_until.max(now.plus_ms(rest_ms));
+    }
+
+    fn turn_away(&mut self, step: &mut Step<'_>, call: &Call, mut queued: Queued, why: &str) -> Queued {
+        queued.stage = QueueStage::Over(why.to_owned());
+        self.tell_queue(step, call, &queued, QueueStep::TurnedAway(why.to_owned()));
+        queued
+    }
+
+    pub(crate) fn tell_queue(&mut self, step: &mut Step<'_>, call: &Call, queued: &Queued, what: QueueStep) {
+        self.tell_queue_of(step, (call.tenant, facts(call)), queued, what);
+    }
+
+    /// The same of a caller whose call may be over.
+    pub(crate) fn tell_queue_of(
+        &mut self,
+        step: &mut Step<'_>,
+        (tenant, call): (TenantId, CallFacts),
+        Queued { queue, since, .. }: &Queued,
+        what: QueueStep,
+    ) {
+        self.count_news((tenant, queue), *since, step.now, &what);
+        let news = QueueNews { call, queue: queue.clone(), since: *since, what };
+        step.event(Some(tenant), EventKind::Queue(Box::new(news)));
+    }
+
+    pub(crate) fn attend(
+        &mut self,
+        step: &mut Step<'_>,
+        tenant: TenantId,
+        number: &str,
+        absence: &Option<Absence>,
+    ) -> Outcome {
+        self.known_extension(tenant, number)?;
+        if !self.is_agent(tenant, number) {
+            return Err(invalid("number", "serves no queue"));
+        }
+        if let Some(Absence::Paused(why)) = absence {
+            at_most("absence", why, SHOWN_NAME_MAX)?;
+        }
+        self.count_presence(tenant, number, step.now);
+        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
+        agent.missed = 0;
+        if agent.absence != *absence {
+            (agent.absence, agent.since) = (absence.clone(), step.now);
+            step.event(Some(tenant), EventKind::Agent(number.to_owned(), absence.clone()));
+        }
+        self.serve_queues(step, tenant);
+        Ok(Reply::Done)
+    }
+
+    /// Time has passed: some have waited too long, and some have rested enough.
+    pub(crate) fn tend_queues(&mut self, step: &mut Step<'_>) {
+        let mut from = (TenantId::PROVIDER, String::new(), 0);
+        while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
+        {
+            for (_, queue) in self.queues_with_callers(tenant) {
+                self.turn_away_late(step, tenant, &queue);
+            }
+            self.serve_queues(step, tenant);
+            from = (TenantId(tenant.0.saturating_add(1)), String::new(), 0);
+        }
+    }
+
+    /// Those who have waited too long. Where a queue is no more, nobody waits for it.
+    fn turn_away_late(&mut self, step: &mut Step<'_>, tenant: TenantId, queue: &str) {
+        let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
+        // Who has come back stands before those who wait longer.
+        let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
+        let callers = self.callers_of(tenant, queue, None).filter_map(|call| self.calls.active.get(call));
+        let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
+        for mut call in late.cloned().collect::<Vec<Call>>() {
+            if let Some(queued) = call.queued.take() {
+                call.queued = Some(self.turn_away(step, &call, queued, "timeout"));
+                self.put_call(call);
+            }
+        }
+    }
+
+    /// Whoever waits longest is offered to those who have time.
+    pub(crate) fn serve_queues(&mut self, step: &mut Step<'_>, tenant: TenantId) {
+        self.call_back(step, tenant);
+        for (_, name) in self.queues_with_callers(tenant) {
+            while let Some((mut call, to, ring_ms)) = self.next_offer(tenant, &name)
+                && let Some(queued) = &mut call.queued
+            {
+                for agent in &to {
+                    self.count_presence(tenant, agent, step.now);
+                    self.queues.agents.entry((tenant, agent.clone())).or_default().offered = step.now;
+                }
+                queued.stage = QueueStage::Offered(to.clone());
+                let (queued, number) = (queued.clone(), queued.in_vain);
+                self.tell_queue(step, &call, &queued, QueueStep::Offered { number, to, ring_ms });
+                self.put_call(call);
+            }
+        }
+    }
+
+    /// Who is next, with those whom he is offered to. Whoever needs a skill that nobody has who has time lets others pass.
+    fn next_offer(&self, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
+        let queue = self.find::<Queue>(tenant, name)?;
+        let idle: Vec<&QueueAgent> = self.idle_agents(tenant, queue).collect();
+        if idle.is_empty() {
+            return None;
+        }
+        let callers = self.callers_of(tenant, name, None).take(PASSED_MAX);
+        callers.filter_map(|call| self.calls.active.get(call)).find_map(|call| {
+            let stand = call.stands_in_queue()?;
+            let skilled = idle.iter().copied().filter(|agent| agent.has(&stand.skill, stand.level));
+            let to = self.who_has_time(tenant, queue, skilled.collect());
+            (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
+        })
+    }
+
+    /// Those who have time for a queue.
+    pub(crate) fn idle_agents<'a>(
+        &'a self,
+        tenant: TenantId,
+        queue: &'a Queue,
+    ) -> impl Iterator<Item = &'a QueueAgent> {
+        queue.agents.iter().filter(move |agent| self.agent(tenant, &agent.extension).0 == AgentState::Idle)
+    }
+
+    /// The queues in which somebody waits for whom nobody has had time, the one of the longest wait first.
+    fn queues_with_callers(&self, tenant: TenantId) -> Vec<(u64, String)> {
+        let mut queues = Vec::new();
+        let mut from = (tenant, String::new(), 0);
+        while let Some(((of, queue, place), _)) = self.queues.waiting.range(from..).next()
+            && *of == tenant
+        {
+            queues.push((*place, queue.clone()));
+            from = (tenant, queue.clone(), u64::MAX);
+        }
+        queues.sort_unstable();
+        queues
+    }
+
+    /// For whom nobody has had time yet, the next one first, as far as they have better places than this.
+    fn callers_of(&self, tenant: TenantId, queue: &str, place: Option<u64>) -> impl Iterator<Item = &CallId> {
+        let end = (tenant, queue.to_owned(), place.unwrap_or(u64::MAX));
+        self.queues.waiting.range((tenant, queue.to_owned(), 0)..end).map(|(_, call)| call)
+    }
+
+    /// Whom of these a queue offers its next caller.
+    fn who_has_time(&self, tenant: TenantId, queue: &Queue, idle: Vec<&QueueAgent>) -> Vec<String> {
+        let tier = idle.iter().map(|agent| agent.tier).min();
+        let idle = idle.into_iter().filter(|agent| Some(agent.tier) == tier).map(|agent| &agent.extension);
+        let known = |number: &String| self.queues.agents.get(&(tenant, number.clone()));
+        let one = match queue.strategy {
+            QueueStrategy::RingAll => return idle.cloned().collect(),
+            QueueStrategy::LongestIdle => idle.min_by_key(|number| known(number).map(|agent| agent.served)),
+            QueueStrategy::RoundRobin => idle.min_by_key(|number| known(number).map(|agent| agent.offered)),
+        };
+        one.cloned().into_iter().collect()
+    }
+
+    /// Whether an extension serves any queue.
+    pub fn is_agent(&self, tenant: TenantId, number: &str) -> bool {
+        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
+        self.referring_to(tenant, &own).any(|by| by.kind == Kind::Queue)
+    }
+
+    /// What an agent does, and since when as far as that is known.
+    pub fn agent(&self, tenant: TenantId, number: &str) -> (AgentState, ClusterTime) {
+        let row = (tenant, number.to_owned());
+        let agent = self.queues.agents.get(&row);
+        let since = |of: fn(&Agent) -> ClusterTime| agent.map(of).unwrap_or_default();
+        if self.queues.offers.contains_key(&row) {
+            return (AgentState::Offered, since(|agent| agent.offered));
+        }
+        if self.calls.legs_per_number.contains_key(&row) {
+            return (AgentState::Talking, since(|agent| agent.offered));
+        }
+        if self.extension(tenant, number).is_some_and(|extension| extension.is_quiet(self.time, "")) {
+            return (AgentState::Paused, since(|agent| agent.since));
+        }
+        match agent.and_then(|agent| agent.absence.as_ref()) {
+            Some(Absence::Away) => return (AgentState::Away, since(|agent| agent.since)),
+            Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
+            None => {}
+        }
+        let Some(registered) = self.bindings_of(tenant, number).map(|binding| binding.since).min() else {
+            return (AgentState::Away, since(|agent| agent.served));
+        };
+        match agent {
+            Some(agent) if agent.rests_until > self.time && agent.missed > 0 => {
+                (AgentState::Paused, agent.offered)
+            }
+            Some(agent) if agent.rests_until > self.time => (AgentState::WrapUp, agent.served),
+            Some(agent) => (AgentState::Idle, agent.rests_until.max(agent.since).max(registered)),
+            None => (AgentState::Idle, registered),
+        }
+    }
+
+    /// How many wait in a queue at better places than this; `None`: than any that is still to be given.
+    pub fn waiting_before(&self, tenant: TenantId, queue: &str, place: Option<u64>) -> u32 {
+        u32::try_from(self.callers_of(tenant, queue, place).count()).unwrap_or(u32::MAX)
+    }
+
+    /// Who waits in a queue, those included for whom agents ring; the next one first.
+    pub fn waiting_in(&self, tenant: TenantId, queue: &str) -> Vec<(&Call, &Queued)> {
+        let rows = self.callers_of(tenant, queue, None);
+        let offered =
+            self.queues.offers.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
+        let calls = rows.chain(offered.map(|(_, call)| call)).filter_map(|call| self.calls.active.get(call));
+        let mut waiting: Vec<(&Call, &Queued)> = calls
+            .filter_map(|call| Some((call, call.queued.as_ref()?)))
+            .filter(|(_, queued)| queued.queue == queue)
+            .collect();
+        waiting.sort_unstable_by_key(|(_, queued)| queued.place);
+        waiting.dedup_by_key(|(_, queued)| queued.place);
+        waiting
+    }
+}
+
+#[cfg(test)]
+mod tests;

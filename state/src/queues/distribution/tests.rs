@@ -1,0 +1,307 @@
+use tandem_callflow::{QueueStand, Stand};
+
+use crate::config::{Appointment, ConfigChange, Queue, QueueAgent};
+use crate::event::QueueStep;
+use crate::fixture::*;
+use crate::*;
+
+fn agent(number: &str) -> QueueAgent {
+    QueueAgent { extension: number.into(), ..QueueAgent::default() }
+}
+
+fn queue(agents: &[&str]) -> Queue {
+    Queue {
+        name: "support".into(),
+        agents: agents.iter().map(|one| agent(one)).collect(),
+        ..Queue::default()
+    }
+}
+
+/// Acme, whose queue these serve who are registered.
+fn served(queue: Queue) -> State {
+    let mut state = started();
+    state.apply_version = 2;
+    for (seq, agent) in (20..).zip(&queue.agents) {
+        let command = bind(&agent.extension, 1);
+        run(&mut state, propose(1, seq, command)).outcomes[0].clone().unwrap();
+    }
+    let changes = vec![ConfigChange::put("acme", queue)];
+    run(&mut state, propose(1, 50, configure(changes))).outcomes[0].clone().unwrap();
+    state
+}
+
+fn waits(in_vain: u32) -> Program {
+    let kind = StepKind::Named(Stand::Wait(QueueStand::after("support", in_vain)));
+    Program {
+        flow: "(queue)".into(),
+        path: vec![Step { id: "support".into(), kind }],
+        recorded: 0,
+        payer: None,
+    }
+}
+
+fn dials() -> Program {
+    let kind = StepKind::Dial { number: "102".into(), ring_until: ClusterTime(0) };
+    Program { flow: String::new(), path: vec![Step { id: "dial".into(), kind }], recorded: 0, payer: None }
+}
+
+/// A caller from outside who comes into the queue.
+fn caller(id: u64) -> Command {
+    let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
+        unreachable!()
+    };
+    let call = NewCall { direction: CallDirection::Inbound, from: party("+441"), program: waits(0), ..call };
+    Command::CreateCall { node_epoch, call, invite }
+}
+
+/// His call is with this agent.
+fn answered(id: u128, by: &str, now: u64) -> Command {
+    let leg = LegRecord { party: party(by), ..leg(2_000 + id, id) };
+    let attempt = Attempt { to: party(by), answer: Some(ClusterTime(now)), ..attempt(2) };
+    let (legs, attempts) = (vec![leg], vec![attempt]);
+    checkpoint(id, CallChange { program: Some(dials()), legs, attempts, ..CallChange::default() })
+}
+
+fn in_vain(id: u128, count: u32) -> Command {
+    checkpoint(id, CallChange { program: Some(waits(count)), ..CallChange::default() })
+}
+
+/// What became of callers, as subscribers hear it: `3 offered to 101`.
+fn told(applied: &Applied) -> Vec<String> {
+    assert!(applied.outcomes.iter().all(Result::is_ok), "{applied:?}");
+    let told = applied.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Queue(news) => Some((news.call.id.0, &news.what)),
+        _ => None,
+    });
+    let shown = told.map(|(call, what)| match what {
+        QueueStep::Offered { to, .. } => format!("{call} offered to {}", to.join(", ")),
+        QueueStep::Missed(by) => format!("{call} missed by {}", by.join(", ")),
+        QueueStep::Answered { by, .. } => format!("{call} answered by {by}"),
+        QueueStep::Served { by, .. } => format!("{call} served by {by}"),
+        QueueStep::TurnedAway(why) => format!("{call} turned away: {why}"),
+        QueueStep::Joined
+        | QueueStep::Left
+        | QueueStep::Abandoned
+        | QueueStep::Postponed
+        | QueueStep::Returned => {
+            format!("{call} {}", what.name().trim_start_matches("queue."))
+        }
+    });
+    shown.collect()
+}
+
+struct Run(State, u64);
+
+impl Run {
+    fn of(queue: Queue) -> Run {
+        Run(served(queue), 100)
+    }
+
+    fn at(&mut self, now: u64, command: Command) -> Vec<String> {
+        self.1 += 1;
+        let node = if command.call() == Some(CallId(2)) { 2 } else { 1 };
+        told(&run_at(&mut self.0, now, propose(node, self.1, command)))
+    }
+}
+
+#[test]
+fn callers_are_served_in_order_by_whoever_is_idle_longest() {
+    let mut run = Run::of(queue(&["101", "102"]));
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101"]);
+    assert_eq!(run.at(2_100, caller(12)), ["12 joined", "12 offered to 102"]);
+    assert_eq!(run.at(2_200, caller(13)), ["13 joined"]);
+    assert_eq!(run.at(2_300, caller(14)), ["14 joined"]);
+    assert_eq!(run.at(3_000, answered(12, "102", 3_000)), ["12 answered by 102"]);
+    assert_eq!(run.at(3_100, answered(11, "101", 3_100)), ["11 answered by 101"]);
+    let state = |run: &Run, number| run.0.agent(TenantId(1), number).0;
+    assert_eq!(state(&run, "101"), AgentState::Talking);
+    assert_eq!(run.at(9_000, end_call(12, CallChange::default())), ["12 served by 102"]);
+    assert_eq!(state(&run, "102"), AgentState::WrapUp);
+    assert_eq!(run.at(18_900, Command::Tick), [] as [&str; 0], "he rests for 10 s");
+    assert_eq!(run.at(19_000, Command::Tick), ["13 offered to 102"]);
+    assert_eq!(run.at(19_100, end_call(13, CallChange::default())), ["13 abandoned", "14 offered to 102"]);
+    assert_eq!(run.0.waiting_in(TenantId(1), "support").len(), 1);
+}
+
+#[test]
+fn who_does_not_answer_is_left_alone_and_the_caller_keeps_his_place() {
+    let mut run = Run::of(queue(&["101", "102"]));
+    run.at(2_000, caller(11));
+    run.at(2_000, caller(12));
+    run.at(2_000, caller(13));
+    assert_eq!(run.at(5_000, in_vain(11, 1)), ["11 missed by 101"]);
+    assert_eq!(run.at(6_000, in_vain(12, 1)), ["12 missed by 102"]);
+    assert_eq!(run.at(15_000, Command::Tick), ["11 offered to 101"], "ten seconds later, and he first");
+    assert_eq!(run.at(15_500, in_vain(11, 2)), ["11 missed by 101"]);
+    assert_eq!(run.at(16_000, Command::Tick), ["11 offered to 102"]);
+    assert_eq!(run.at(35_000, Command::Tick), [] as [&str; 0], "the second time it is twice as long");
+    assert_eq!(run.at(35_500, Command::Tick), ["12 offered to 101"]);
+}
+
+#[test]
+fn who_is_lost_with_his_node_holds_nobody_up() {
+    let mut run = Run::of(queue(&["101"]));
+    run.at(2_000, caller(2));
+    assert_eq!(run.at(2_000, caller(13)), ["13 joined"]);
+    // Its owner is lost before it was answered, and nobody could go on with it: who is left is next.
+    let end = Command::EndLease { node: NodeId(2), epoch: NodeEpoch(1), incarnation: Incarnation(1) };
+    assert_eq!(run.at(3_000, end), ["2 abandoned", "13 offered to 101"]);
+    let calls = run.0.waiting_in(TenantId(1), "support");
+    assert_eq!(calls.iter().map(|(call, _)| call.id.0).collect::<Vec<_>>(), [13]);
+}
+
+#[test]
+fn who_waits_too_long_or_finds_no_place_is_turned_away() {
+    let mut run = Run::of(Queue { places: Some(1), longest_wait: "20s".parse().unwrap(), ..queue(&[]) });
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined"]);
+    assert_eq!(run.at(2_000, caller(12)), ["12 joined", "12 turned away: full"]);
+    let goes_on = checkpoint(12, CallChange { program: Some(dials()), ..CallChange::default() });
+    assert_eq!(run.at(2_100, goes_on), ["12 left"]);
+    assert_eq!(run.at(21_900, Command::Tick), [] as [&str; 0]);
+    assert_eq!(run.at(22_000, Command::Tick), ["11 turned away: timeout"]);
+}
+
+#[test]
+fn who_pauses_or_talks_is_offered_nobody() {
+    let mut run = Run::of(queue(&["101", "102"]));
+    let attend =
+        |number: &str, absence| Command::Attend { tenant: TenantId(1), number: number.into(), absence };
+    assert_eq!(run.at(2_000, attend("101", Some(Absence::Paused("lunch".into())))), [] as [&str; 0]);
+    // The other one calls a colleague.
+    let Command::CreateCall { node_epoch, mut call, invite } = create_call(5) else { unreachable!() };
+    call.change.legs[0].party = party("102");
+    run.at(2_000, Command::CreateCall { node_epoch, call, invite });
+    assert_eq!(run.at(2_100, caller(11)), ["11 joined"]);
+    assert_eq!(run.0.agent(TenantId(1), "101"), (AgentState::Paused, ClusterTime(2_000)));
+    assert_eq!(run.at(2_200, end_call(5, CallChange::default())), ["11 offered to 102"]);
+    assert_eq!(run.at(2_300, caller(12)), ["12 joined"]);
+    assert_eq!(run.at(2_400, attend("101", None)), ["12 offered to 101"]);
+}
+
+#[test]
+fn all_ring_at_once_or_those_of_the_first_tier() {
+    use crate::config::QueueStrategy::RingAll;
+    let mut run = Run::of(Queue { strategy: RingAll, ..queue(&["101", "102"]) });
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101, 102"]);
+    assert_eq!(run.at(2_000, caller(12)), ["12 joined"]);
+    assert_eq!(run.at(3_000, answered(11, "102", 3_000)), ["11 answered by 102", "12 offered to 101"]);
+    let second = QueueAgent { tier: 1, ..agent("101") };
+    let mut run = Run::of(Queue { agents: vec![second, agent("102")], ..queue(&[]) });
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 102"]);
+    assert_eq!(run.at(2_000, caller(12)), ["12 joined", "12 offered to 101"]);
+}
+
+#[test]
+fn who_needs_a_skill_waits_for_it_and_lets_others_pass() {
+    let german = QueueAgent { skills: [("german".to_owned(), 3)].into(), ..agent("102") };
+    let mut run = Run::of(Queue { agents: vec![agent("101"), german], ..queue(&[]) });
+    let needs = |id: u64, level| {
+        let Command::CreateCall { node_epoch, mut call, invite } = caller(id) else { unreachable!() };
+        let mut stand = QueueStand::after("support", 0);
+        (stand.skill, stand.level) = ("german".into(), level);
+        call.program.path[0].kind = StepKind::Named(Stand::Wait(stand));
+        Command::CreateCall { node_epoch, call, invite }
+    };
+    assert_eq!(run.at(2_000, needs(11, 4)), ["11 joined"], "nobody knows it so well");
+    assert_eq!(run.at(2_000, needs(12, 3)), ["12 joined", "12 offered to 102"]);
+    assert_eq!(run.at(2_000, needs(13, 1)), ["13 joined"]);
+    assert_eq!(run.at(2_000, caller(14)), ["14 joined", "14 offered to 101"], "he needs none");
+    assert_eq!(run.at(2_100, end_call(12, CallChange::default())), ["12 abandoned", "13 offered to 102"]);
+}
+
+/// The call that the switch makes itself to this customer, who has answered.
+fn called_back(id: u64, appointment: &str, program: Program) -> Vec<Command> {
+    let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
+        unreachable!()
+    };
+    let kind = StepKind::Named(Stand::Dial(Default::default()));
+    let summons = Program {
+        flow: APPOINTMENT.into(),
+        path: vec![Step { id: appointment.into(), kind }],
+        recorded: 0,
+        payer: None,
+    };
+    let call = NewCall { direction: CallDirection::Outbound, program: summons, ..call };
+    let change =
+        CallChange { program: Some(program), phase: Some(CallPhase::Answered), ..CallChange::default() };
+    vec![Command::CreateCall { node_epoch, call, invite }, checkpoint(id.into(), change)]
+}
+
+#[test]
+fn who_hangs_up_and_wants_to_be_called_back_keeps_his_place() {
+    let mut run = Run::of(Queue { calls_back: true, ..queue(&["101"]) });
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101"]);
+    run.at(2_100, answered(11, "101", 2_100));
+    assert_eq!(run.at(2_200, caller(12)), ["12 joined"]);
+    assert_eq!(run.at(2_300, caller(13)), ["13 joined"]);
+    let leaves = |id| {
+        let stand = QueueStand::called_back("support");
+        let path = vec![Step { id: "support".into(), kind: StepKind::Named(Stand::Wait(stand)) }];
+        let program = Some(Program { flow: "(queue)".into(), path, recorded: 0, payer: None });
+        checkpoint(id, CallChange { program, ..CallChange::default() })
+    };
+    assert_eq!(run.at(3_000, leaves(12)), ["12 callback"]);
+    assert_eq!(run.at(3_100, end_call(12, CallChange::default())), [""; 0]);
+    let id = Appointment::id_in_queue("support", 2);
+    let told =
+        |run: &Run| run.0.find::<Appointment>(TenantId(1), &id).map(|one| (one.told.is_some(), one.tries));
+    assert_eq!(told(&run), Some((false, 0)), "nobody has time");
+
+    // The agent has time again: the customer's phone rings, and meanwhile the next one is served.
+    assert_eq!(run.at(4_000, end_call(11, CallChange::default())), ["11 served by 101"]);
+    assert_eq!(run.at(15_000, Command::Tick), ["13 offered to 101"]);
+    assert_eq!(told(&run), Some((true, 0)));
+    for command in called_back(14, &id, waits(0)) {
+        run.at(16_000, command);
+    }
+    assert_eq!(told(&run), None);
+    let queued = run.0.calls.active[&CallId(14)].queued.clone().unwrap();
+    assert_eq!(
+        (queued.place, queued.since),
+        (2, ClusterTime(16_000)),
+        "his old place, and his patience is new"
+    );
+    run.at(16_100, answered(13, "101", 16_100));
+    assert_eq!(run.at(17_000, end_call(13, CallChange::default())), ["13 served by 101"]);
+    assert_eq!(run.at(30_000, Command::Tick), ["14 offered to 101"]);
+}
+
+#[test]
+fn who_does_not_answer_is_called_again_and_then_no_more() {
+    let mut run = Run::of(Queue { calls_back: true, ..queue(&["101"]) });
+    run.at(2_000, attend_as(Some(Absence::Away)));
+    run.at(2_000, caller(11));
+    let stand = QueueStand::called_back("support");
+    let path = vec![Step { id: "support".into(), kind: StepKind::Named(Stand::Wait(stand)) }];
+    let program = Some(Program { flow: "(queue)".into(), path, recorded: 0, payer: None });
+    run.at(2_100, checkpoint(11, CallChange { program, ..CallChange::default() }));
+    run.at(2_200, end_call(11, CallChange::default()));
+    let id = Appointment::id_in_queue("support", 1);
+    let told = |run: &Run| run.0.find::<Appointment>(TenantId(1), &id).map(|one| (one.told, one.tries));
+    run.at(10_000, attend_as(None));
+    assert_eq!(told(&run), Some((Some(ClusterTime(10_000)), 0)));
+    // The node that was told has died since: another one is.
+    run.at(15_000, Command::Tick);
+    assert_eq!(told(&run), Some((Some(ClusterTime(10_000)), 0)));
+    run.at(21_000, Command::Tick);
+    assert_eq!(told(&run), Some((Some(ClusterTime(21_000)), 0)));
+    for nth in 0..3_u64 {
+        let now = 22_000 + nth * 400_000;
+        run.at(now, Command::Tick);
+        let [create, _] = &called_back(20 + nth, &id, waits(0))[..] else { unreachable!() };
+        assert_eq!(run.at(now, create.clone()), [""; 0]);
+        assert!(
+            run_at(&mut run.0, now, propose(1, 900 + nth, called_back(30, &id, waits(0))[0].clone()))
+                .outcomes[0]
+                .is_err(),
+            "nobody is called twice at once"
+        );
+        let ended = run.at(now + 30_000, end_call((20 + nth).into(), CallChange::default()));
+        assert_eq!(ended.is_empty(), nth < 2, "{ended:?}");
+        assert_eq!(told(&run), (nth < 2).then(|| (None, u32::try_from(nth).unwrap() + 1)));
+    }
+}
+
+fn attend_as(absence: Option<Absence>) -> Command {
+    Command::Attend { tenant: TenantId(1), number: "101".into(), absence }
+}

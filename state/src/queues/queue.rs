@@ -1,0 +1,303 @@
+//! Queues: callers wait in them until somebody has time.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tandem_callflow::{Prompt, Span};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use crate::calls::Party;
+use crate::config::{Kind, Live, Reference, Resource, Unfit, check_name};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+
+/// A queue: callers wait in it in the order in which they came, and its agents take them.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Queue {
+    /// By which numbers and callflows lead to it.
+    #[n(1)]
+    pub name: String,
+    /// Who is offered the next caller.
+    #[n(2)]
+    pub strategy: QueueStrategy,
+    /// The extensions that serve it: `"101"`, or `{"extension": "103", "tier": 1, "skills": {"german": 5}}`. One queue alone is shown with the `state` of each, and
+    /// `since` when.
+    #[n(3)]
+    #[schema(value_type = Vec<Value>)]
+    pub agents: Vec<QueueAgent>,
+    /// So long an agent rests after a call, whichever of his queues it came from.
+    #[n(4)]
+    #[schema(value_type = String)]
+    pub wrap_up: Span,
+    /// So long a caller waits at most.
+    #[n(5)]
+    #[schema(value_type = String)]
+    pub longest_wait: Span,
+    /// So long an agent's phone rings before the caller is offered to the next one.
+    #[n(6)]
+    #[schema(value_type = String)]
+    pub ring: Span,
+    /// So many callers wait at once; who comes then hears how the callflow goes on.
+    #[n(7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub places: Option<u32>,
+    /// What they hear.
+    #[n(8)]
+    #[schema(value_type = String)]
+    pub music: Prompt,
+    /// So often a caller is told his place; left out, never.
+    #[n(9)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub announce: Option<Span>,
+    /// Who is answered within this time was served well: the service level counts them.
+    #[n(10)]
+    #[schema(value_type = String)]
+    pub answer_within: Span,
+    /// Whether its calls are recorded.
+    #[n(11)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub record: bool,
+    /// Whether its agents hear a tone when a supervisor begins to listen.
+    #[n(12)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub tells_agents: bool,
+    /// Whether a caller can hang up by pressing 1, and is called when it is his turn.
+    #[n(13)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub calls_back: bool,
+}
+
+/// Who is offered the next caller.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum QueueStrategy {
+    /// Whose last call from a queue is longest ago.
+    #[default]
+    #[n(1)]
+    LongestIdle,
+    /// All who have time; the first that answers has him.
+    #[n(2)]
+    RingAll,
+    /// One after the other, whoever took the last call.
+    #[n(3)]
+    RoundRobin,
+}
+
+/// An extension that serves a queue. Written as its number, if nothing else is said of it.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize)]
+#[serde(from = "Written", into = "Written")]
+pub struct QueueAgent {
+    /// Its number.
+    #[n(1)]
+    pub extension: String,
+    /// Those of a lower one are asked first; others when none of them has time.
+    #[n(2)]
+    pub tier: u32,
+    /// What he knows, and how well: callflows may ask for that.
+    #[n(3)]
+    pub skills: BTreeMap<String, u32>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(
+    untagged,
+    expecting = "an agent is an extension in quotes, \"101\", or {extension: \"103\", tier: 1}"
+)]
+enum Written {
+    Number(String),
+    Agent {
+        extension: String,
+        #[serde(default, skip_serializing_if = "is_first")]
+        tier: u32,
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        skills: BTreeMap<String, u32>,
+        // These are only shown: who changes what was read sends them too.
+        #[serde(default, skip_serializing)]
+        state: Value,
+        #[serde(default, skip_serializing)]
+        since: Value,
+    },
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde gives it so")]
+fn is_first(tier: &u32) -> bool {
+    *tier == 0
+}
+
+impl From<Written> for QueueAgent {
+    fn from(written: Written) -> QueueAgent {
+        match written {
+            Written::Number(extension) => QueueAgent { extension, ..QueueAgent::default() },
+            Written::Agent { extension, tier, skills, .. } => QueueAgent { extension, tier, skills },
+        }
+    }
+}
+
+impl From<QueueAgent> for Written {
+    fn from(QueueAgent { extension, tier, skills }: QueueAgent) -> Written {
+        match (tier, skills.is_empty()) {
+            (0, true) => Written::Number(extension),
+            _ => Written::Agent { extension, tier, skills, state: Value::Null, since: Value::Null },
+        }
+    }
+}
+
+impl QueueAgent {
+    /// Whether he has this skill so well; everybody has one without a name.
+    pub(crate) fn has(&self, skill: &str, level: u32) -> bool {
+        skill.is_empty() || self.skills.get(skill).is_some_and(|known| *known >= level)
+    }
+}
+
+/// Agents of one queue.
+const AGENTS_MAX: usize = 1_000;
+
+impl Queue {
+    /// Whether this extension serves it.
+    pub fn is_served_by(&self, extension: &str) -> bool {
+        self.agents.iter().any(|agent| agent.extension == extension)
+    }
+}
+
+impl Default for Queue {
+    fn default() -> Self {
+        Queue {
+            name: String::new(),
+            strategy: QueueStrategy::default(),
+            agents: Vec::new(),
+            wrap_up: Span::seconds(10),
+            longest_wait: Span::seconds(600),
+            ring: Span::seconds(15),
+            places: None,
+            music: Prompt::from("hold-music".to_owned()),
+            announce: None,
+            answer_within: Span::seconds(20),
+            record: false,
+            tells_agents: false,
+            calls_back: false,
+        }
+    }
+}
+
+impl Resource for Queue {
+    const NOUN: &'static str = "queue";
+    const KEY: &'static str = "name";
+    const HAS_CALLS: bool = true;
+    const LIVE: &'static [Live] = &[
+        Live { name: "waiting", what: "who waits, the next one first", value: waiting },
+        Live {
+            name: "callbacks",
+            what: "who has hung up and is called when it is his turn, the next one first",
+            value: callbacks,
+        },
+        Live { name: "agents", what: "its agents, with what each does since when", value: agents },
+    ];
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn queue(&self) -> Option<&str> {
+        Some(&self.name)
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        check_name("name", &self.name)?;
+        let within = |field, span: Span, from: u64, to: u64| {
+            let fits = (Span::seconds(from)..=Span::seconds(to)).contains(&span);
+            if fits { Ok(()) } else { Err(Unfit::new(field, format!("is {from}s to {}", Span::seconds(to)))) }
+        };
+        within("wrap_up", self.wrap_up, 0, 3_600)?;
+        within("longest_wait", self.longest_wait, 1, 36_000)?;
+        within("ring", self.ring, 1, 600)?;
+        within("answer_within", self.answer_within, 1, 3_600)?;
+        if let Some(announce) = self.announce {
+            within("announce", announce, 10, 3_600)?;
+        }
+        if self.agents.len() > AGENTS_MAX {
+            return Err(Unfit::new("agents", format!("are more than {AGENTS_MAX}")));
+        }
+        let is_twice = |(at, agent): (usize, &QueueAgent)| {
+            self.agents.iter().take(at).any(|other| other.extension == agent.extension)
+        };
+        if let Some((_, agent)) = self.agents.iter().enumerate().find(|one| is_twice(*one)) {
+            return Err(Unfit::new("agents", format!("name {} twice", agent.extension)));
+        }
+        if self.music.name().is_empty() { Err(Unfit::new("music", "is missing")) } else { Ok(()) }
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        let agents = self.agents.iter().map(|agent| (Kind::Extension, agent.extension.clone()));
+        let music = match &self.music {
+            Prompt::Own(name) => Some((Kind::Object, name.clone())),
+            Prompt::Shipped(_) => None,
+        };
+        agents.chain(music).map(|(kind, key)| Reference { kind, key }).collect()
+    }
+}
+
+fn waiting(state: &State, tenant: TenantId, queue: &str) -> Value {
+    let waiting = state.waiting_in(tenant, queue).into_iter().zip(1_u32..).map(|((call, queued), position)| {
+        let from = state.who_is_served(call);
+        json!({"call": call.id.to_string(), "from": from.number, "from_name": from.name, "since": queued.since.rfc3339(),
+            "position": position})
+    });
+    waiting.collect()
+}
+
+fn callbacks(state: &State, tenant: TenantId, queue: &str) -> Value {
+    let all = state.callbacks(tenant).filter_map(|one| Some((one, one.callback.as_deref()?)));
+    let own = all.filter(|(_, callback)| callback.queued.queue == queue).map(|(one, callback)| {
+        let Party { number, name } = &callback.party;
+        json!({"id": one.id, "from": number, "from_name": name, "since": callback.queued.since.rfc3339(),
+            "tries": one.tries, "call": one.call.map(|call| call.to_string())})
+    });
+    own.collect()
+}
+
+fn agents(state: &State, tenant: TenantId, queue: &str) -> Value {
+    let Some(queue) = state.find::<Queue>(tenant, queue) else { return Value::Null };
+    let agents = queue.agents.iter().map(|agent| {
+        let (now, since) = state.agent(tenant, &agent.extension);
+        let since = (since != ClusterTime::default()).then(|| since.rfc3339());
+        let mut shown = json!({"extension": agent.extension, "state": now, "since": since});
+        if let (true, Some(fields)) = (agent.tier != 0, shown.as_object_mut()) {
+            fields.insert("tier".to_owned(), agent.tier.into());
+        }
+        if let (false, Some(fields)) = (agent.skills.is_empty(), shown.as_object_mut()) {
+            fields.insert("skills".to_owned(), json!(agent.skills));
+        }
+        shown
+    });
+    agents.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn agents_are_written_as_numbers_and_taken_as_they_are_shown() {
+        let text = r#"{"name": "support", "agents": ["101", {"extension": "102", "tier": 2},
+            {"extension": "103", "state": "idle", "since": "2026-12-24T10:00:00Z"}], "wrap_up": "30s"}"#;
+        let queue: Queue = serde_json::from_str(text).unwrap();
+        assert_eq!(queue.check(), Ok(()));
+        let agents = serde_json::to_value(&queue).unwrap()["agents"].clone();
+        assert_eq!(agents, json!(["101", {"extension": "102", "tier": 2}, "103"]));
+        let twice = Queue { agents: vec![queue.agents[0].clone(), queue.agents[0].clone()], ..queue };
+        assert_eq!(twice.check().map_err(|unfit| unfit.why), Err("name 101 twice".to_owned()));
+    }
+
+    #[test]
+    fn odd_times_are_refused() {
+        let queue = Queue { name: "support".into(), ..Queue::default() };
+        assert_eq!(queue.check(), Ok(()));
+        assert!(Queue { ring: Span(1), ..queue.clone() }.check().is_err());
+        assert!(Queue { announce: Some(Span::seconds(1)), ..queue.clone() }.check().is_err());
+        assert!(Queue { longest_wait: Span::seconds(0), ..queue }.check().is_err());
+    }
+}

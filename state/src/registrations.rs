@@ -1,0 +1,115 @@
+//! SIP registrations: bindings, subscriptions, failed authentications and bans.
+
+pub(crate) mod bans;
+pub(crate) mod bind;
+mod binding;
+mod failure;
+pub(crate) mod subscription;
+
+use std::net::IpAddr;
+
+use imbl::OrdMap;
+
+use crate::ids::{ClusterTime, NodeId, TenantId};
+use crate::tables::State;
+
+pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
+pub use failure::{Guesser, Refused, RefusedFor, RefusedPhone, RefusedRow};
+
+/// The replicated tables of registrations.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RegistrationTables {
+    /// By tenant, extension and key.
+    pub bindings: OrdMap<BindingRow, Binding>,
+    /// Derived: bindings by coarse expiry, for `Tick`.
+    pub expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
+    /// Derived: how many bindings have their flow through each node.
+    pub per_node: OrdMap<NodeId, u32>,
+    /// Phones that were refused lately.
+    pub failures: OrdMap<RefusedRow, Refused>,
+    /// Hosts that tried passwords lately.
+    pub failing_hosts: OrdMap<IpAddr, Guesser>,
+}
+
+/// The key of a binding's row.
+pub type BindingRow = (TenantId, String, BindingKey);
+
+pub(crate) fn expiry(row: &BindingRow, expires: ClusterTime) -> (ClusterTime, TenantId, String, BindingKey) {
+    (expires, row.0, row.1.clone(), row.2.clone())
+}
+
+impl State {
+    /// Whether a host tried too many passwords.
+    pub fn is_banned(&self, host: IpAddr, now: ClusterTime) -> bool {
+        self.registrations
+            .failing_hosts
+            .get(&tandem_places::network(host))
+            .is_some_and(|guesser| guesser.banned_until > now)
+    }
+
+    /// The node that a flow leads through now: datagrams to a service address reach whoever holds that.
+    pub fn holder_of(&self, flow: &Flow) -> NodeId {
+        let address = (flow.transport == Transport::Udp)
+            .then(|| self.nodes.service_addresses.get(&flow.local.ip()))
+            .flatten();
+        address.map_or(flow.node, |address| address.holder)
+    }
+
+    /// How many bindings have their flow through a node.
+    pub fn held_by(&self, node: NodeId) -> u32 {
+        self.registrations.per_node.get(&node).copied().unwrap_or(0)
+    }
+
+    /// The bindings of an extension, in key order.
+    pub fn bindings_of(&self, tenant: TenantId, number: &str) -> impl Iterator<Item = &Binding> {
+        let from = (tenant, number.to_owned(), BindingKey::Instance(String::new(), 0));
+        let number = number.to_owned();
+        self.registrations
+            .bindings
+            .range(from..)
+            .take_while(move |((t, n, _), _)| *t == tenant && *n == number)
+            .map(|(_, binding)| binding)
+    }
+
+    pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
+        let expires = binding.spec.expires;
+        self.hold_more(self.holder_of(&binding.spec.flow));
+        match self.registrations.bindings.insert(row.clone(), binding) {
+            Some(former) => {
+                self.hold_less(self.holder_of(&former.spec.flow));
+                self.registrations.expiries.remove(&expiry(&row, former.spec.expires));
+            }
+            None => self.use_more(row.0, |usage| &mut usage.registrations),
+        }
+        self.registrations.expiries.insert(expiry(&row, expires), ());
+    }
+
+    pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
+        let binding = self.registrations.bindings.remove(row)?;
+        self.registrations.expiries.remove(&expiry(row, binding.spec.expires));
+        self.use_less(row.0, |usage| &mut usage.registrations);
+        self.hold_less(self.holder_of(&binding.spec.flow));
+        Some(binding)
+    }
+
+    pub(crate) fn hold_more(&mut self, node: NodeId) {
+        let held = self.registrations.per_node.entry(node).or_default();
+        *held = held.saturating_add(1);
+    }
+
+    pub(crate) fn hold_less(&mut self, node: NodeId) {
+        let Some(held) = self.registrations.per_node.get_mut(&node) else { return };
+        *held = held.saturating_sub(1);
+        if *held == 0 {
+            self.registrations.per_node.remove(&node);
+        }
+    }
+
+    /// Each flow is counted at the node that it leads through.
+    pub(crate) fn recount_held(&mut self) {
+        self.registrations.per_node = OrdMap::new();
+        for binding in self.registrations.bindings.clone().values() {
+            self.hold_more(self.holder_of(&binding.spec.flow));
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Tenants and their extensions, users, API tokens, desk phones, call forwarding and PINs.
+
+pub(crate) mod calendar;
+pub(crate) mod device;
+pub(crate) mod extension;
+pub(crate) mod forwarding;
+pub(crate) mod password;
+pub(crate) mod pbx;
+pub(crate) mod pin;
+pub(crate) mod pin_failures;
+pub(crate) mod tenant;
+pub(crate) mod token;
+pub(crate) mod user;
+
+use imbl::OrdMap;
+
+use crate::billing::money::Money;
+use crate::config::{Extension, Kind, Message, Object, Recording, Reference, Tenant, Token};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+pub use pin_failures::Guesses;
+
+/// The replicated tables of tenants.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TenantTables {
+    /// Ids of tenants are never used again.
+    pub last_id: TenantId,
+    /// Derived, not in snapshots: tenants by name.
+    pub by_name: OrdMap<String, TenantId>,
+    /// Derived: how many calls and bindings each tenant has, for its limits.
+    pub usage: OrdMap<TenantId, Usage>,
+    /// Derived: tokens by the SHA-256 of their secrets.
+    pub tokens: OrdMap<([u8; 32], TenantId, String), ()>,
+}
+
+/// What a tenant uses now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Usage {
+    /// Calls up.
+    pub calls: u32,
+    /// Bindings.
+    pub registrations: u32,
+    /// Money that is set aside for its calls.
+    pub reserved: Money,
+    /// Seconds of free minutes that are set aside for them.
+    pub free_s: u32,
+}
+
+impl State {
+    /// The tenant of a SIP domain (in any case).
+    pub fn tenant_by_domain(&self, domain: &str) -> Option<(TenantId, &Tenant)> {
+        let id = self.index.claims.get(&(Kind::Tenant, domain.to_ascii_lowercase()))?.0;
+        Some((id, self.tenant(id)?))
+    }
+
+    /// The tenant of a name.
+    pub fn tenant_by_name(&self, name: &str) -> Option<(TenantId, &Tenant)> {
+        let id = *self.tenants.by_name.get(name)?;
+        Some((id, self.tenant(id)?))
+    }
+
+    /// The tenant of an id.
+    pub fn tenant(&self, id: TenantId) -> Option<&Tenant> {
+        self.all_of(id).next()
+    }
+
+    /// The tenants of a reseller.
+    pub fn sold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
+        let all = self.config.tenants.iter().map(|((id, _), tenant)| (*id, &**tenant));
+        all.filter(move |(_, tenant)| !name.is_empty() && tenant.reseller == name)
+    }
+
+    /// An extension of a tenant.
+    pub fn extension(&self, tenant: TenantId, number: &str) -> Option<&Extension> {
+        self.find(tenant, number)
+    }
+
+    /// The extensions at whose phones somebody is reached: his own, and those where he sits.
+    pub fn desks_of<'a>(&'a self, tenant: TenantId, number: &'a str) -> impl Iterator<Item = &'a str> {
+        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
+        let others = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::Extension);
+        std::iter::once(number).chain(others.map(|by| by.key.as_str()))
+    }
+
+    /// Who calls by the phones of this extension: who sits there, or its own user.
+    pub fn user_at<'a>(&'a self, tenant: TenantId, number: &'a str) -> &'a str {
+        let guest = self.extension(tenant, number).map(|desk| desk.guest.as_str());
+        guest.filter(|guest| !guest.is_empty()).unwrap_or(number)
+    }
+
+    /// Whether a tenant may keep so many bytes more of prompts, messages and recordings.
+    pub fn has_storage(&self, tenant: TenantId, more: u64) -> bool {
+        let limit = self.tenant(tenant).and_then(|config| config.limits.storage_mb);
+        let Some(limit) = limit.map(|limit| u64::from(limit) * 1_000_000) else { return true };
+        let objects = self.all_of::<Object>(tenant).map(|object| object.bytes);
+        let messages = self.all_of::<Message>(tenant).map(|message| u64::from(message.seconds) * 8_000);
+        // Two channels.
+        let recordings = self.all_of::<Recording>(tenant).map(|one| u64::from(one.seconds) * 16_000);
+        objects.chain(messages).chain(recordings).sum::<u64>().saturating_add(more) <= limit
+    }
+
+    /// The token whose SHA-256 this is, with its owner.
+    pub fn token_by_hash(&self, hash: &[u8; 32]) -> Option<(TenantId, &Token)> {
+        let from = (*hash, TenantId::PROVIDER, String::new());
+        let ((found, owner, id), ()) = self.tenants.tokens.range(from..).next()?;
+        (found == hash).then(|| Some((*owner, self.find::<Token>(*owner, id)?)))?
+    }
+
+    pub(crate) fn use_more(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
+        let used = of(self.tenants.usage.entry(tenant).or_default());
+        *used = used.saturating_add(1);
+    }
+
+    pub(crate) fn use_less(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
+        let Some(usage) = self.tenants.usage.get_mut(&tenant) else { return };
+        let used = of(usage);
+        *used = used.saturating_sub(1);
+        if *usage == Usage::default() {
+            self.tenants.usage.remove(&tenant);
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! Devices: desk phones.
+
+use std::fmt;
+
+use serde::{Deserialize, Deserializer, Serialize};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use crate::bounds::NAME_MAX;
+use crate::config::{Digests, Edge, Kind, Reference, Resource, Unfit};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+
+/// A desk phone: on the desk of an extension, or in stock.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Device {
+    /// MAC address, unique in the cluster: 12 hexadecimal digits, with or without colons or hyphens.
+    #[n(1)]
+    #[serde(deserialize_with = "mac")]
+    pub mac: String,
+    /// Who makes it, such as `yealink`: lower-case letters, digits and `-`.
+    #[n(2)]
+    pub vendor: String,
+    /// Such as `t54w`: lower-case letters, digits and `-`.
+    #[n(3)]
+    pub model: String,
+    /// Whose phone it is; left out, it is in stock.
+    #[n(4)]
+    pub extension: Option<String>,
+    /// What it has to show before it is given its settings. Left out, it stays, or a new one is drawn.
+    #[n(5)]
+    #[serde(skip_serializing_if = "Secret::is_none")]
+    #[schema(write_only)]
+    pub secret: Secret,
+    /// Extensions whose lamps it shows, in the order of its keys.
+    #[n(6, since = 2)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub keys: Vec<String>,
+    /// By what it proves itself at its extension, under its MAC address as name. It follows from the secret.
+    #[n(7, since = 2)]
+    #[serde(skip)]
+    pub phone: Digests,
+    /// The same of the secret before, which a phone has until it has fetched the new one ...
+    #[n(8, since = 2)]
+    #[serde(skip)]
+    pub former: Digests,
+    /// ... or until then.
+    #[n(9, since = 2)]
+    #[serde(skip)]
+    pub former_until: Option<ClusterTime>,
+    /// When it first fetched its settings, or last fetched a new secret.
+    #[n(10, since = 2)]
+    #[serde(skip)]
+    pub fetched: Option<ClusterTime>,
+}
+
+/// So long a phone that is off may keep a former secret.
+const FORMER_MS: u64 = 24 * 3_600_000;
+const KEYS_MAX: usize = 100;
+
+/// A text that is stored and never printed.
+#[derive(Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[serde(transparent)]
+pub struct Secret(pub String);
+
+impl Resource for Device {
+    const NOUN: &'static str = "device";
+    const KEY: &'static str = "mac";
+    const SECRETS: &'static [&'static str] = &["secret"];
+
+    fn key(&self) -> &str {
+        &self.mac
+    }
+
+    fn is_granted(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        if self.mac.len() != 12 || !self.mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
+            return Err(Unfit::new("mac", "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc"));
+        }
+        let is_name = |text: &str| {
+            let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+            (1..=NAME_MAX).contains(&text.len()) && text.bytes().all(plain)
+        };
+        for (field, text) in [("vendor", &self.vendor), ("model", &self.model)] {
+            if !is_name(text) {
+                return Err(Unfit::new(field, format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+            }
+        }
+        let is_number =
+            |key: &String| (1..=15).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
+        if self.keys.len() > KEYS_MAX || !self.keys.iter().all(is_number) {
+            return Err(Unfit::new("keys", format!("are more than {KEYS_MAX}, or none of 1 to 15 digits")));
+        }
+        if !(16..=128).contains(&self.secret.0.len()) {
+            return Err(Unfit::new("secret", "has fewer than 16 or more than 128 bytes"));
+        }
+        Ok(())
+    }
+
+    fn plain_key(written: &str) -> String {
+        plain_mac(written)
+    }
+
+    fn complete(&mut self, former: Option<&Device>, domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
+        if self.secret.is_none() {
+            self.secret = former.map_or_else(|| Secret(edge.draw()), |former| former.secret.clone());
+        }
+        self.phone = edge.digests(&self.mac, domain, &edge.derived(&self.secret.0));
+        let Some(known) = former else { return Ok(()) };
+        (self.former, self.former_until, self.fetched) = match known.phone == self.phone {
+            true => (known.former.clone(), known.former_until, known.fetched),
+            false => (known.phone.clone(), Some(edge.now().plus_ms(FORMER_MS)), known.fetched),
+        };
+        Ok(())
+    }
+
+    fn conceal(&mut self) {
+        self.secret = Secret::default();
+    }
+
+    fn claim(&self) -> Option<&str> {
+        Some(&self.mac)
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        self.extension.iter().map(|key| Reference { kind: Kind::Extension, key: key.clone() }).collect()
+    }
+}
+
+fn mac<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    String::deserialize(deserializer).map(|given| plain_mac(&given))
+}
+
+/// As provisioning names its files: lower case, without what stands between the digits.
+fn plain_mac(given: &str) -> String {
+    given.chars().filter(|c| !matches!(c, ':' | '-')).map(|c| c.to_ascii_lowercase()).collect()
+}
+
+impl State {
+    /// Desk phones prove themselves for the domain of their tenant. For another one they get other passwords, as by another secret.
+    pub fn devices_for(&self, tenant: TenantId, domain: &str, edge: &dyn Edge) -> Vec<Device> {
+        let renewed = self.all_of::<Device>(tenant).filter_map(|known| {
+            let mut now = known.clone();
+            now.complete(Some(known), domain, edge).ok()?;
+            (now != *known).then_some(now)
+        });
+        renewed.collect()
+    }
+}
+
+impl Device {
+    /// By what its phone may prove itself now.
+    pub fn digests(&self, now: ClusterTime) -> impl Iterator<Item = &Digests> {
+        let former = Some(&self.former).filter(|_| self.former_until.is_some_and(|until| now < until));
+        std::iter::once(&self.phone).chain(former).filter(|digests| !digests.is_none())
+    }
+}
+
+impl Secret {
+    /// Whether there is none.
+    pub fn is_none(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("***")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::Told;
+
+    fn device() -> Device {
+        let given = r#"{"mac": "00:15:65:AA:BB:CC", "vendor": "yealink", "model": "t54w"}"#;
+        let mut device: Device = serde_json::from_str(given).unwrap();
+        device.complete(None, "acme.example", &Told).unwrap();
+        device
+    }
+
+    #[test]
+    fn a_new_one_draws_its_secret_and_a_known_one_keeps_it() {
+        let first = device();
+        assert_eq!((first.check(), first.key()), (Ok(()), "001565aabbcc"));
+        let mut moved = Device { extension: Some("101".into()), secret: Secret::default(), ..first.clone() };
+        let former = Device { secret: Secret("x".repeat(16)), ..first };
+        moved.complete(Some(&former), "acme.example", &Told).unwrap();
+        assert_eq!(moved.secret.0, "x".repeat(16));
+        assert!(!format!("{moved:?}").contains("xxx"));
+    }
+
+    #[test]
+    fn a_phone_with_a_new_secret_has_the_former_one_for_a_day() {
+        let first = device();
+        assert_eq!(first.digests(ClusterTime(0)).collect::<Vec<_>>(), [&first.phone]);
+        let mut other = Device { secret: Secret("y".repeat(16)), ..first.clone() };
+        other.complete(Some(&first), "acme.example", &Told).unwrap();
+        assert_eq!(other.digests(Told.now()).collect::<Vec<_>>(), [&other.phone, &first.phone]);
+        assert_eq!(other.digests(Told.now().plus_ms(FORMER_MS)).count(), 1);
+        let mut renamed = Device { model: "t57w".into(), ..other.clone() };
+        renamed.complete(Some(&other), "acme.example", &Told).unwrap();
+        assert_eq!((renamed.former, renamed.former_until), (other.former, other.former_until));
+    }
+
+    #[test]
+    fn odd_values_are_refused_by_the_name_of_their_field() {
+        type Edit = (&'static str, fn(&mut Device));
+        let edits: [Edit; 5] = [
+            ("keys", |d| d.keys = vec!["+44".into()]),
+            ("mac", |d| d.mac = "00:15:65:AA:BB:CG".into()),
+            ("vendor", |d| d.vendor.clear()),
+            ("model", |d| d.model = "T 54".into()),
+            ("secret", |d| d.secret = Secret("short".into())),
+        ];
+        for (field, edit) in edits {
+            let mut odd = device();
+            edit(&mut odd);
+            assert_eq!(odd.check().map_err(|unfit| unfit.field), Err(field));
+        }
+    }
+}

@@ -1,0 +1,299 @@
+//! Tenants: the provider's customers, to whom all other resources belong.
+
+use serde::{Deserialize, Serialize};
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use crate::billing::money::Money;
+use crate::billing::rate_deck::check_currency;
+use crate::bounds::{HOST_MAX, NAME_MAX, shown};
+use crate::config::{Edge, Figure, RecordingTerms, Reference, Resource, Terms, Unfit};
+use crate::tables::State;
+
+/// A tenant's own settings.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Tenant {
+    /// Unique: lower-case letters, digits and `-`.
+    #[n(1)]
+    pub name: String,
+    /// SIP domain and digest realm; unique, lower case.
+    #[n(2)]
+    pub domain: String,
+    /// IANA name; `UTC` when left out. Readers show times in it, nothing here computes with it.
+    #[n(3)]
+    pub timezone: String,
+    /// ISO 4217; `USD` when left out.
+    #[n(4)]
+    pub currency: String,
+    /// What it may use.
+    #[n(5)]
+    pub limits: Limits,
+    /// How its users dial outside numbers; left out when they don't.
+    #[n(6)]
+    pub dial_rules: Option<DialRules>,
+    /// How it pays for calls to outside; left out when they are not charged.
+    #[n(7, since = 2)]
+    pub account: Option<Box<Terms>>,
+    /// The tenant who sold it this: he pays for its calls too, by his own price list.
+    #[n(8, since = 2)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub reseller: String,
+    /// What it may record of its calls; left out, nothing.
+    #[n(9, since = 2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recording: Option<RecordingTerms>,
+}
+
+/// What a tenant may use at once; what is left out has no limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Limits {
+    /// Calls up at once.
+    #[n(1)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calls: Option<u32>,
+    /// New calls in any second, judged where they arrive.
+    #[n(2)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calls_per_second: Option<u32>,
+    /// Bindings at once.
+    #[n(3)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub registrations: Option<u32>,
+    /// Megabytes of prompts and messages.
+    #[n(4)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_mb: Option<u32>,
+}
+
+/// How dialled digits become E.164.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DialRules {
+    /// Country code, without `+`.
+    #[n(1)]
+    pub country: String,
+    /// Prefix for other countries, such as `00`.
+    #[n(2)]
+    #[serde(default)]
+    pub international: String,
+    /// Prefix inside the country, such as `0`.
+    #[n(3)]
+    #[serde(default)]
+    pub national: String,
+    /// Numbers that reach help.
+    #[n(4)]
+    #[serde(default)]
+    pub emergency: Vec<String>,
+}
+
+impl Default for Tenant {
+    fn default() -> Self {
+        Tenant {
+            name: String::new(),
+            domain: String::new(),
+            timezone: "UTC".to_owned(),
+            currency: "USD".to_owned(),
+            limits: Limits::default(),
+            dial_rules: None,
+            account: None,
+            reseller: String::new(),
+            recording: None,
+        }
+    }
+}
+
+impl Resource for Tenant {
+    const NOUN: &'static str = "tenant";
+    const KEY: &'static str = "name";
+    const FIGURES: &'static [Figure] = &[
+        Figure {
+            name: "calls",
+            what: "How many calls are up.",
+            count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls),
+        },
+        Figure {
+            name: "registrations",
+            what: "How many phones are registered.",
+            count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.registrations),
+        },
+    ];
+    const IS_TENANT: bool = true;
+    const CLAIM: &'static str = "domain";
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn is_granted(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
+            return Err(Unfit::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+        }
+        if self.domain.is_empty() {
+            return Err(Unfit::new("domain", "is missing: a new tenant needs one, such as acme.example"));
+        }
+        if !is_host(&self.domain) {
+            return Err(Unfit::new("domain", "is no host name in lower case, such as acme.example"));
+        }
+        let in_zone = |b: u8| b.is_ascii_alphanumeric() || b"_+-/".contains(&b);
+        if !(1..=NAME_MAX).contains(&self.timezone.len()) || !self.timezone.bytes().all(in_zone) {
+            return Err(Unfit::new("timezone", "is no IANA name, such as Europe/London"));
+        }
+        check_currency(&self.currency)?;
+        self.account.as_deref().map_or(Ok(()), Terms::check)?;
+        self.dial_rules.as_ref().map_or(Ok(()), DialRules::check)
+    }
+
+    fn complete(&mut self, former: Option<&Tenant>, _domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
+        self.domain.make_ascii_lowercase();
+        let opened = former.and_then(|former| former.account.as_ref()).map(|terms| terms.balance);
+        if let Some((terms, balance)) = self.account.as_mut().zip(opened) {
+            terms.balance = balance;
+        }
+        if edge.knows_zone(&self.timezone) {
+            return Ok(());
+        }
+        let why = format!("no time zone {}: give an IANA name such as Europe/London", shown(&self.timezone));
+        Err(Unfit::new("timezone", why))
+    }
+
+    fn claim(&self) -> Option<&str> {
+        Some(&self.domain)
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        self.account.as_deref().into_iter().flat_map(Terms::refers_to).collect()
+    }
+
+    fn goes_with(&self, state: &State, _: crate::ids::TenantId) -> Result<(), Unfit> {
+        self.account.as_deref().map_or(Ok(()), |terms| terms.goes_with(state, &self.currency))?;
+        let former = state.tenant_by_name(&self.name);
+        if let Some((id, former)) = former.filter(|(_, former)| former.currency != self.currency) {
+            if state
+                .billing
+                .accounts
+                .get(&id)
+                .is_some_and(|account| account.entries > 1 || account.balance != Money(0))
+            {
+                let why = format!("can't be changed: the account has entries in {}", former.currency);
+                return Err(Unfit::new("currency", why));
+            }
+            if let Some(why) = state.unsettled(id) {
+                return Err(Unfit::new("currency", format!("can't be changed: the tenant {why}")));
+            }
+        }
+        let loses_account = former.filter(|(_, former)| former.account.is_some() && self.account.is_none());
+        if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled(id)) {
+            return Err(Unfit::new("account", format!("can't be taken away: the tenant {why}")));
+        }
+        let unfit = |why: &str| Err(Unfit::new("reseller", why));
+        match state.tenant_by_name(&self.reseller).map(|(_, seller)| seller) {
+            _ if self.reseller.is_empty() => Ok(()),
+            None => unfit("is no tenant"),
+            Some(_) if self.account.is_none() => unfit("needs an `account`, by which the tenant pays"),
+            Some(seller) if seller.account.is_none() => unfit("has no `account`, by which he pays"),
+            Some(seller) if !seller.reseller.is_empty() => unfit("has a reseller himself"),
+            Some(seller) if seller.name == self.name => unfit("is the tenant itself"),
+            Some(_) if state.sold_by(&self.name).next().is_some() => unfit("can't be had by a reseller"),
+            Some(_) => Ok(()),
+        }
+    }
+
+    fn ends_registrations(&self, now: Option<&Tenant>) -> bool {
+        now.is_none_or(|now| now.domain != self.domain)
+    }
+}
+
+impl DialRules {
+    fn check(&self) -> Result<(), Unfit> {
+        let unfit = |why: &str| Err(Unfit::new("dial_rules", why));
+        let digits = |text: &str, max: usize| text.len() <= max && text.bytes().all(|b| b.is_ascii_digit());
+        let dialled =
+            |text: &str| text.len() <= 8 && text.bytes().all(|b| b.is_ascii_digit() || b"*#".contains(&b));
+        if self.country.is_empty() || !digits(&self.country, 3) {
+            return unfit("country is no country code of 1 to 3 digits, without '+'");
+        }
+        if !dialled(&self.international) {
+            return unfit("international is no prefix of at most 8 digits");
+        }
+        if !dialled(&self.national) {
+            return unfit("national is no prefix of at most 8 digits");
+        }
+        let fits = |number: &String| !number.is_empty() && digits(number, 8);
+        if self.emergency.len() > 16 || !self.emergency.iter().all(fits) {
+            return unfit("emergency is no list of at most 16 numbers of 1 to 8 digits");
+        }
+        Ok(())
+    }
+}
+
+fn is_host(domain: &str) -> bool {
+    let fits = |label: &str| {
+        (1..=63).contains(&label.len())
+            && label.bytes().all(is_label)
+            && !label.starts_with('-')
+            && !label.ends_with('-')
+    };
+    domain.len() <= HOST_MAX && domain.split('.').all(fits)
+}
+
+fn is_label(b: u8) -> bool {
+    b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-'
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::{Told, tenant};
+
+    #[test]
+    fn plain_values_pass() {
+        assert_eq!(tenant("acme").check(), Ok(()));
+        let rules = DialRules {
+            country: "44".into(),
+            international: "00".into(),
+            national: "0".into(),
+            emergency: vec!["999".into(), "112".into()],
+        };
+        let dials = Tenant { dial_rules: Some(rules), ..tenant("acme") };
+        assert_eq!(dials.check(), Ok(()));
+    }
+
+    #[test]
+    fn odd_values_are_refused_by_the_name_of_their_field() {
+        type Edit = (&'static str, fn(&mut Tenant));
+        let edits: [Edit; 11] = [
+            ("name", |t| t.name.clear()),
+            ("name", |t| t.name = "Acme".into()),
+            ("name", |t| t.name = "a".repeat(64)),
+            ("domain", |t| t.domain.clear()),
+            ("domain", |t| t.domain = "acme..example".into()),
+            ("domain", |t| t.domain = "-acme.example".into()),
+            ("domain", |t| t.domain = "acme example".into()),
+            ("timezone", |t| t.timezone.clear()),
+            ("timezone", |t| t.timezone = "Europe London".into()),
+            ("currency", |t| t.currency = "pounds".into()),
+            ("dial_rules", |t| {
+                t.dial_rules = Some(DialRules { country: "+44".into(), ..DialRules::default() })
+            }),
+        ];
+        for (field, edit) in edits {
+            let mut odd = tenant("acme");
+            edit(&mut odd);
+            assert_eq!(odd.check().map_err(|unfit| unfit.field), Err(field));
+        }
+    }
+
+    #[test]
+    fn a_zone_that_readers_do_not_know_is_refused_where_it_comes_in() {
+        let mut odd =
+            Tenant { timezone: "Europe/Nowhere".into(), domain: "Acme.Example".into(), ..tenant("acme") };
+        assert_eq!(odd.complete(None, "", &Told).map_err(|unfit| unfit.field), Err("timezone"));
+        assert_eq!(odd.domain, "acme.example");
+    }
+}

@@ -1,0 +1,42 @@
+//! SIP trunks to carriers: configuration, channel limits and health.
+
+pub(crate) mod channels;
+pub(crate) mod demotion;
+pub(crate) mod health;
+pub(crate) mod trunk;
+
+use imbl::OrdMap;
+
+use crate::config::Trunk;
+use crate::tables::State;
+
+pub use health::{Carried, Demotion, Service, Share, Shortcoming};
+
+/// The replicated tables of trunks.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct TrunkTables {
+    /// How each carrier served lately.
+    pub health: OrdMap<String, Service>,
+    /// Derived: how many calls each trunk carries, both ways together.
+    pub channels_in_use: OrdMap<String, u32>,
+}
+
+impl State {
+    /// How many calls more a trunk can take; `None`: any number.
+    pub fn free_channels(&self, trunk: &Trunk) -> Option<u32> {
+        let up = self.trunks.channels_in_use.get(&trunk.name).copied().unwrap_or(0);
+        trunk.channels.map(|channels| channels.saturating_sub(up))
+    }
+
+    pub(crate) fn carry_more(&mut self, trunk: &str) {
+        *self.trunks.channels_in_use.entry(trunk.to_owned()).or_default() += 1;
+    }
+
+    pub(crate) fn carry_less(&mut self, trunk: &str) {
+        let Some(carried) = self.trunks.channels_in_use.get_mut(trunk) else { return };
+        *carried = carried.saturating_sub(1);
+        if *carried == 0 {
+            self.trunks.channels_in_use.remove(trunk);
+        }
+    }
+}

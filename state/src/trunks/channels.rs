@@ -1,0 +1,176 @@
+//! Channels of carriers and of customers' telephone systems: the log counts their calls, so that calls at the same time at several nodes
+//! pass no limit.
+
+use std::collections::BTreeMap;
+
+use crate::calls::{Attempt, Call, CallDirection, LegRecord};
+use crate::config::{Extension, Trunk};
+use crate::ids::*;
+use crate::outcome::Refusal;
+use crate::tables::{FIRST_APPLY_VERSION, State};
+
+/// So long a PBX may have more calls than its channels.
+const BURST_MS: u64 = 15 * 60_000;
+
+impl State {
+    /// Whether all channels of a PBX are taken by other calls than this one. More than those are for a quarter of an hour, by the oldest call
+    /// that is one too many.
+    pub fn is_full(&self, tenant: TenantId, extension: &Extension, but: Option<CallId>) -> bool {
+        let Some(pbx) = extension.pbx.as_deref() else { return false };
+        let Some(channels) = pbx.channels.and_then(|channels| usize::try_from(channels).ok()) else {
+            return false;
+        };
+        let is_its = |call: &&Call| {
+            let is_from = call.direction != CallDirection::Inbound && call.from.number == extension.number;
+            let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
+            let is_other = call.tenant == tenant && Some(call.id) != but;
+            is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number))
+        };
+        let mut since: Vec<ClusterTime> =
+            self.calls.active.values().filter(is_its).map(|call| call.start).collect();
+        if since.len() < channels {
+            return false;
+        }
+        since.sort_unstable();
+        let is_long = since.get(channels).is_some_and(|since| self.time.since_ms(*since) >= BURST_MS);
+        is_long || since.len() >= usize::try_from(pbx.calls_max()).unwrap_or(usize::MAX)
+    }
+
+    /// A call that goes to a carrier anew, or has come from one, has a channel there. Calls for help need none.
+    pub(crate) fn has_trunks(&self, former: &Call, call: &Call, legs: &[LegRecord]) -> Result<(), Refusal> {
+        if self.apply_version == FIRST_APPLY_VERSION {
+            return Ok(());
+        }
+        let is_new = |attempt: &&Attempt| {
+            let known = former.attempts.get(&attempt.number);
+            attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
+        };
+        let out = call.ways_out().filter(is_new);
+        let out = out.filter(|attempt| !self.is_emergency(call.tenant, &attempt.to.number));
+        // A leg that comes later was another call's, which had a channel for it.
+        let came = legs.iter().filter(|_| former.legs.is_empty()).filter_map(LegRecord::trunk_in);
+        let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
+        for name in out.map(|attempt| attempt.trunk.as_str()).chain(came) {
+            let trunk = self.find::<Trunk>(TenantId::PROVIDER, name);
+            let taken = taken.entry(name).or_default();
+            if trunk.and_then(|trunk| self.free_channels(trunk)).is_some_and(|free| free <= *taken) {
+                return Err(Refusal::TrunkFull(name.to_owned()));
+            }
+            *taken += 1;
+        }
+        Ok(())
+    }
+
+    /// A call that rings a PBX anew has a channel there.
+    pub(crate) fn has_channels(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+        let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
+        for attempt in new.filter(|attempt| attempt.end.is_none()) {
+            let Some(extension) = self.extension(call.tenant, &attempt.to.number) else { continue };
+            if self.is_full(call.tenant, extension, Some(call.id)) {
+                let limit = extension.pbx.as_deref().map_or(0, |pbx| pbx.calls_max());
+                return Err(Refusal::LimitReached {
+                    name: format!("calls of PBX {}", extension.number),
+                    limit,
+                });
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::CallChange;
+    use crate::command::Command;
+    use crate::config::{ConfigChange, Pbx, Tenant};
+    use crate::fixture::*;
+    use crate::outcome::Outcome;
+
+    #[test]
+    fn the_log_lets_no_more_calls_ring_a_pbx_than_it_has_channels() {
+        let mut state = started();
+        state.apply_version = 2;
+        let known = state.extension(TenantId(1), "102").unwrap().clone();
+        let pbx = Some(Box::new(Pbx { channels: Some(2), ..Pbx::default() }));
+        let put = ConfigChange::put("acme", Extension { pbx, ..known });
+        run(&mut state, propose(1, 60, configure(vec![put]))).outcomes[0].clone().unwrap();
+        let mut rings = |id: u64| {
+            let attempt = Attempt { to: party("102"), ..attempt(1) };
+            let change = CallChange { attempts: vec![attempt], ..CallChange::default() };
+            run(&mut state, propose(1, 100 + id, create_call_with(id, change))).outcomes[0].clone()
+        };
+        assert!(rings(1).is_ok() && rings(4).is_ok());
+        assert!(matches!(rings(7), Err(Refusal::LimitReached { .. })));
+    }
+
+    /// A carrier with two channels, and what the log says to calls that go there.
+    fn with_two_channels() -> (State, impl FnMut(&mut State, u64, Command) -> Outcome) {
+        let mut state = started();
+        state.apply_version = 2;
+        let trunk = |name: &str, channels| Trunk {
+            name: name.into(),
+            proxy: "sip:192.0.2.1".into(),
+            prefixes: vec!["+".into()],
+            channels,
+            ..Trunk::default()
+        };
+        let rules = serde_json::from_str(r#"{"country":"44","emergency":["999"]}"#).unwrap();
+        let tenant = Tenant { dial_rules: Some(rules), ..tenant("acme") };
+        let changes = vec![
+            ConfigChange::put("", trunk("small", Some(2))),
+            ConfigChange::put("", trunk("large", None)),
+            ConfigChange::tenant(tenant),
+        ];
+        run(&mut state, propose(1, 60, configure(changes))).outcomes[0].clone().unwrap();
+        let says = |state: &mut State, seq: u64, command: Command| {
+            let applied = run(state, propose(1, 100 + seq, command));
+            state.check_invariants().unwrap();
+            applied.outcomes[0].clone()
+        };
+        (state, says)
+    }
+
+    fn out(number: u32, trunk: &str, to: &str) -> Attempt {
+        Attempt { to: party(to), trunk: trunk.into(), ..attempt(number) }
+    }
+
+    #[test]
+    fn the_log_lets_no_more_calls_go_to_a_carrier_than_it_has_channels() {
+        let full = Err(Refusal::TrunkFull("small".into()));
+        let (mut state, mut says) = with_two_channels();
+        let small = |number: u32| out(number, "small", "+4930123");
+        assert!(says(&mut state, 1, create_paid(1, small(1))).is_ok());
+        let two = CallChange { attempts: vec![small(2), small(3)], ..CallChange::default() };
+        assert_eq!(says(&mut state, 2, checkpoint(1, two)), full, "one is free, not two");
+        assert!(says(&mut state, 3, create_paid(4, out(1, "large", "+4930123"))).is_ok());
+        // The carrier that was asked first failed.
+        let turns = |to: &str| CallChange { attempts: vec![out(1, to, "+4930123")], ..CallChange::default() };
+        assert!(says(&mut state, 4, checkpoint(4, turns("small"))).is_ok());
+        assert_eq!(says(&mut state, 5, create_paid(7, small(1))), full);
+        assert!(
+            says(&mut state, 6, create_paid(10, out(1, "small", "999"))).is_ok(),
+            "help needs no channel"
+        );
+        assert!(says(&mut state, 7, end_call(10, CallChange::default())).is_ok());
+        assert_eq!(says(&mut state, 8, create_paid(7, small(1))), full);
+        assert!(says(&mut state, 9, checkpoint(4, turns("large"))).is_ok());
+        assert!(says(&mut state, 10, create_paid(7, small(1))).is_ok(), "a channel is free again");
+    }
+
+    #[test]
+    fn calls_from_a_carrier_take_its_channels_too() {
+        let full = Err(Refusal::TrunkFull("small".into()));
+        let (mut state, mut says) = with_two_channels();
+        let comes = |id: u64| {
+            let leg = LegRecord { trunk: "small".into(), ..leg(u128::from(id) + 1000, u128::from(id)) };
+            let attempts = vec![Attempt { trunk: "small".into(), ..attempt(1) }];
+            create_call_with(id, CallChange { legs: vec![leg], attempts, ..CallChange::default() })
+        };
+        assert!(says(&mut state, 1, comes(1)).is_ok() && says(&mut state, 2, comes(4)).is_ok());
+        assert_eq!(says(&mut state, 3, comes(7)), full);
+        assert_eq!(says(&mut state, 4, create_paid(7, out(1, "small", "+4930123"))), full);
+        assert!(says(&mut state, 5, end_call(1, CallChange::default())).is_ok());
+        assert!(says(&mut state, 6, comes(7)).is_ok());
+    }
+}

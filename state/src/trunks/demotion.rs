@@ -1,0 +1,298 @@
+//! Carriers that serve badly come after all others for a while. Then single calls probe whether they serve again.
+
+use crate::apply::Step;
+use crate::calls::{Attempt, Call};
+use crate::config::{Expected, Trunk};
+use crate::event::EventKind;
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+use crate::trunks::{Carried, Demotion, Service, Share, Shortcoming};
+
+/// Of fewer calls nothing is concluded.
+const LEAST: u32 = 10;
+/// But of so many failures in a row, if the last was silence or 503: nodes avoid such a carrier, so it gets few calls.
+const DOWN_AFTER: u32 = 3;
+/// So many probes bring a carrier back.
+const PROBES: u32 = 3;
+/// While a probe is under way, the next one waits so long.
+const PROBE_MS: u64 = 10_000;
+/// So long the first time, and twice as long each time after that, but no longer than the last.
+const FIRST_MS: u64 = 60_000;
+const DOUBLED_MAX: u32 = 5;
+/// Who served so long well begins anew.
+const FORGIVEN_MS: u64 = 3_600_000;
+/// How much of a smoothed figure is the new one: one part of so many.
+const SMOOTHED: u32 = 8;
+
+impl State {
+    /// Carriers that come after all others now, but for probes.
+    pub fn demoted(&self) -> impl Iterator<Item = (&str, Demotion)> {
+        self.trunks
+            .health
+            .iter()
+            .filter_map(move |(trunk, service)| Some((trunk.as_str(), service.open_demotion()?)))
+    }
+
+    /// How a carrier served lately.
+    pub fn service(&self, trunk: &str) -> Service {
+        self.trunks.health.get(trunk).copied().unwrap_or_default()
+    }
+
+    /// Why a carrier comes after all others for the next call. `None`: it serves well, or that call probes it.
+    pub fn demotion_of(&self, trunk: &str, now: ClusterTime) -> Option<Demotion> {
+        self.trunks.health.get(trunk)?.open_demotion().filter(|one| now < one.until.max(one.next_probe))
+    }
+
+    /// Counts what a change says of carriers.
+    pub(crate) fn hear_of_carriers(&mut self, step: &mut Step<'_>, call: &Call) {
+        for attempt in call.attempts.values() {
+            let former =
+                self.calls.active.get(&call.id).and_then(|former| former.attempts.get(&attempt.number));
+            let known =
+                former.map_or(0, |former| former.carriers.iter().filter(|one| one.is_decided()).count());
+            if former.is_none_or(|former| former.trunk != attempt.trunk)
+                && attempt.is_outbound(call.direction)
+            {
+                let next = step.now.plus_ms(PROBE_MS);
+                self.judge(step, &attempt.trunk, attempt, |service, _| service.probe_at(next));
+            }
+            for Carried { trunk, rang_ms, .. } in
+                attempt.carriers.iter().filter(|one| one.is_decided()).skip(known)
+            {
+                self.judge(step, trunk, attempt, |service, _| {
+                    service.taken.add(rang_ms.is_some());
+                    service.rang_ms = smoothed(service.rang_ms, rang_ms.unwrap_or(service.rang_ms));
+                });
+            }
+        }
+    }
+
+    /// Counts how an attempt ended at the carrier that took it.
+    pub(crate) fn hear_of_the_end(&mut self, step: &mut Step<'_>, attempt: &Attempt) {
+        let Some(carried) = attempt.carriers.last().filter(|last| last.rang_ms.is_some()) else { return };
+        let now = step.now;
+        self.judge(step, &carried.trunk, attempt, |service, expected| {
+            service.probe_at(now);
+            service.answered.add(attempt.answer.is_some());
+            if let Some((answer, least)) = attempt.answer.zip(expected.answers_after) {
+                service.plausible.add(answer.since_ms(attempt.start) >= least.0);
+            }
+            // A call without sound has no score.
+            if let Some(quality) = attempt.quality.filter(|quality| quality.mos_x100 > 0) {
+                let mos = smoothed(service.mos_x100.into(), quality.mos_x100.into());
+                service.mos_x100 = u16::try_from(mos).unwrap_or(u16::MAX);
+            }
+        });
+    }
+
+    fn judge(
+        &mut self,
+        step: &mut Step<'_>,
+        trunk: &str,
+        attempt: &Attempt,
+        count: impl FnOnce(&mut Service, &Expected),
+    ) {
+        let expected = self.find::<Trunk>(TenantId::PROVIDER, trunk).map(|config| config.expected);
+        let Some(expected) = expected else { return };
+        let mut service = self.service(trunk);
+        let demotion = service.open_demotion();
+        // Calls that others left to it are no probes.
+        if demotion.is_some_and(|demotion| attempt.start < demotion.until) {
+            return;
+        }
+        count(&mut service, &expected);
+        let is_down = |one: &Carried| {
+            one.trunk == trunk && one.rang_ms.is_none() && matches!(one.refused, Some(408 | 503))
+        };
+        let failures = service.taken.good.trailing_zeros().min(service.taken.count);
+        let found = match demotion {
+            None if failures >= DOWN_AFTER && attempt.carriers.iter().any(is_down) => {
+                Some(Shortcoming::FewTaken)
+            }
+            Some(_) if service.taken.percent() < 50 => Some(Shortcoming::FewTaken),
+            Some(_) if service.answered.count < PROBES => None,
+            Some(_) => service.shortcoming(&expected, 1),
+            None => service.shortcoming(&expected, LEAST),
+        };
+        if let Some(why) = found {
+            demote(step, trunk, &mut service, why);
+        } else if let Some(demotion) = demotion.filter(|_| service.answered.count >= PROBES) {
+            service.demotion = Some(Demotion { is_over: true, until: step.now, ..demotion });
+            step.event(None, EventKind::TrunkRestored(trunk.to_owned()));
+        }
+        if service != self.service(trunk) {
+            self.trunks.health.insert(trunk.to_owned(), service);
+        }
+    }
+
+    /// One that is gone is forgotten.
+    pub(crate) fn forget_carrier(&mut self, trunk: &str) {
+        self.trunks.health.remove(trunk);
+    }
+}
+
+fn demote(step: &mut Step<'_>, trunk: &str, service: &mut Service, why: Shortcoming) {
+    let recent = service.demotion.filter(|last| step.now.since_ms(last.until) < FORGIVEN_MS);
+    let former = recent.map_or(0, |last| last.former.saturating_add(1));
+    let until = step.now.plus_ms(FIRST_MS << former.min(DOUBLED_MAX));
+    let demotion = Demotion { why, since: step.now, until, former, is_over: false, next_probe: until };
+    *service = Service { demotion: Some(demotion), ..Service::default() };
+    step.event(None, EventKind::TrunkDemoted(trunk.to_owned(), why));
+}
+
+impl Service {
+    pub(crate) fn open_demotion(&self) -> Option<Demotion> {
+        self.demotion.filter(|demotion| !demotion.is_over)
+    }
+
+    fn probe_at(&mut self, next: ClusterTime) {
+        self.demotion.iter_mut().filter(|one| !one.is_over).for_each(|one| one.next_probe = next);
+    }
+
+    /// A figure counts once it is made of `least` calls.
+    fn shortcoming(&self, expected: &Expected, least: u32) -> Option<Shortcoming> {
+        let is_below = |share: Share, percent: u32| share.count >= least && share.percent() < percent;
+        let knows_ringing = self.taken.count >= least;
+        let rings_within = expected.rings_within.map_or(u64::MAX, |span| span.0);
+        let found = [
+            (is_below(self.taken, 50), Shortcoming::FewTaken),
+            (is_below(self.plausible, 50), Shortcoming::FalseAnswers),
+            (is_below(self.answered, expected.answered_percent.unwrap_or(0)), Shortcoming::FewAnswered),
+            (knows_ringing && u64::from(self.rang_ms) > rings_within, Shortcoming::SlowToRing),
+            (
+                self.answered.count >= least
+                    && self.mos_x100 > 0
+                    && self.mos_x100 < expected.mos_x100.unwrap_or(0),
+                Shortcoming::PoorSound,
+            ),
+        ];
+        found.into_iter().find_map(|(is_it, why)| is_it.then_some(why))
+    }
+}
+
+fn smoothed(known: u32, new: u32) -> u32 {
+    match known {
+        0 => new,
+        known => (known / SMOOTHED * (SMOOTHED - 1)).saturating_add(new / SMOOTHED),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::CallChange;
+    use crate::calls::Quality;
+    use crate::config::ConfigChange;
+    use crate::fixture::*;
+
+    /// A call that this carrier takes or refuses, and how it ended.
+    fn call(state: &mut State, at: u64, id: u64, refused: Option<u16>) -> Vec<&'static str> {
+        ended(state, (at, at), id, refused)
+    }
+
+    /// The same with its start and its answer.
+    fn ended(state: &mut State, (start, at): (u64, u64), id: u64, refused: Option<u16>) -> Vec<&'static str> {
+        let answer = refused.is_none().then_some(ClusterTime(at));
+        let mut one = Attempt { trunk: "first".into(), start: ClusterTime(start), answer, ..attempt(1) };
+        let carried = one.carrier().unwrap();
+        (carried.rang_ms, carried.refused) = (refused.is_none().then_some(800), refused);
+        run_at(state, start, propose(1, 1_000 + id * 2, create_call(id)));
+        let change = CallChange { attempts: vec![one], ..CallChange::default() };
+        let applied = run_at(state, at, propose(1, 1_001 + id * 2, end_call(id.into(), change)));
+        applied.outcomes[0].clone().unwrap();
+        let names = applied.events.iter().map(|event| event.kind.name());
+        names.filter(|name| name.starts_with("trunk.")).collect()
+    }
+
+    fn expecting(expected: Expected) -> State {
+        let mut state = started();
+        state.apply_version = 2;
+        let trunk =
+            Trunk { name: "first".into(), proxy: "sip:192.0.2.1".into(), expected, ..Trunk::default() };
+        run(&mut state, propose(1, 90, configure(vec![ConfigChange::put("", trunk)])));
+        state
+    }
+
+    #[test]
+    fn a_carrier_that_answers_falsely_is_probed_by_one_call_at_a_time_until_it_stops_that() {
+        let mut state = expecting(Expected { answers_after: "1s".parse().ok(), ..Expected::default() });
+        let calls = |state: &mut State, ids: std::ops::Range<u64>, (first, rings_ms): (u64, u64)| {
+            let times = (0..).map(|nth| (first + nth * rings_ms, first + (nth + 1) * rings_ms));
+            ids.zip(times).flat_map(|(id, times)| ended(state, times, id, None)).collect::<Vec<_>>()
+        };
+        let why = |state: &State, at| state.demotion_of("first", ClusterTime(at)).map(|one| one.why);
+        assert_eq!(calls(&mut state, 10..20, (19_000, 100)), ["trunk.demoted"]);
+        assert_eq!(why(&state, 80_000), None);
+        let probe =
+            Attempt { trunk: "first".into(), to: party("+4930"), start: ClusterTime(80_000), ..attempt(1) };
+        run_at(&mut state, 80_000, propose(1, 91, create_paid(5, probe)));
+        assert_eq!([why(&state, 89_999), why(&state, 90_000)], [Some(Shortcoming::FalseAnswers), None]);
+        assert_eq!(
+            calls(&mut state, 20..23, (90_000, 100)),
+            ["trunk.demoted"],
+            "to take calls is not enough"
+        );
+        assert_eq!(calls(&mut state, 23..26, (300_000, 4_000)), ["trunk.restored"]);
+    }
+
+    #[test]
+    fn a_carrier_that_takes_few_calls_comes_last_until_it_takes_its_probes() {
+        let mut state = expecting(Expected::default());
+        let refused = Some(403);
+        let told: Vec<_> = (0..10).flat_map(|id| call(&mut state, 20_000, 10 + id, refused)).collect();
+        assert_eq!(told, ["trunk.demoted"]);
+        let is_last = |state: &State, at| state.demotion_of("first", ClusterTime(at)).is_some();
+        assert!(is_last(&state, 79_999) && !is_last(&state, 80_000));
+        // What others left to it changes nothing.
+        assert!(call(&mut state, 60_000, 30, None).is_empty() && is_last(&state, 79_999));
+
+        assert_eq!(call(&mut state, 81_000, 31, refused), ["trunk.demoted"]);
+        assert!(is_last(&state, 200_999) && !is_last(&state, 201_000), "twice as long");
+        assert_eq!(state.demoted().count(), 1);
+        assert!((40..42).all(|id| call(&mut state, 202_000, id, None).is_empty()));
+        assert_eq!(call(&mut state, 202_000, 32, None), ["trunk.restored"]);
+        assert!(state.demoted().next().is_none() && call(&mut state, 203_000, 33, refused).is_empty());
+    }
+
+    #[test]
+    fn what_is_expected_of_a_carrier_is_compared_with_its_last_calls() {
+        let ten = |good| Share { good, count: 10 };
+        let service = Service {
+            taken: ten(0x3ff),
+            answered: ten(0b11),
+            rang_ms: 900,
+            mos_x100: 350,
+            ..Service::default()
+        };
+        let found = |expected: Expected| service.shortcoming(&expected, LEAST);
+        assert_eq!(found(Expected::default()), None);
+        let expected = Expected { answered_percent: Some(21), ..Expected::default() };
+        assert_eq!(found(expected), Some(Shortcoming::FewAnswered));
+        let expected = Expected { mos_x100: Some(351), ..Expected::default() };
+        assert_eq!(found(expected), Some(Shortcoming::PoorSound));
+        let expected = Expected { rings_within: Some("800ms".parse().unwrap()), ..Expected::default() };
+        assert_eq!(found(expected), Some(Shortcoming::SlowToRing));
+    }
+
+    #[test]
+    fn a_call_without_sound_does_not_lower_a_carriers_score() {
+        let mut state = expecting(Expected::default());
+        for (id, mos_x100) in [(10, 400), (20, 0)] {
+            let quality = Some(Quality { mos_x100, ..Quality::default() });
+            let mut one = Attempt { trunk: "first".into(), quality, ..attempt(1) };
+            one.carrier().unwrap().rang_ms = Some(800);
+            run(&mut state, propose(1, 100 + id, create_paid(id, one)));
+            run(&mut state, propose(1, 101 + id, end_call(id.into(), CallChange::default())));
+        }
+        assert_eq!(state.service("first").mos_x100, 400);
+    }
+
+    #[test]
+    fn a_carrier_that_is_down_is_demoted_by_its_third_failure_in_a_row() {
+        let mut state = expecting(Expected::default());
+        let answers = [Some(503), Some(503), None, Some(408), Some(503), Some(503)].into_iter().zip(10..);
+        let events: Vec<usize> =
+            answers.map(|(refused, id)| call(&mut state, 20_000, id, refused).len()).collect();
+        assert_eq!(events, [0, 0, 0, 0, 0, 1]);
+    }
+}

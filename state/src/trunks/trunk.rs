@@ -1,0 +1,543 @@
+//! Trunks: the provider's ways to carriers.
+
+mod proxy;
+
+pub use proxy::Proxy;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::IpAddr;
+use std::str::FromStr;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use tandem_callflow::Span;
+use tandem_callflow::step::Schedule;
+use tandem_record::Record;
+use utoipa::ToSchema;
+
+use crate::bounds::{NAME_MAX, TRUNKS_MAX, URI_MAX, shown};
+use crate::config::credentials::{self, Login};
+use crate::config::{Edge, Figure, Kind, Reference, Resource, Unfit};
+use crate::registrations::Transport;
+use crate::tenants::device::Secret;
+
+/// A carrier, or another switch: calls to outside go there, and come from there.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Trunk {
+    /// Such as `carrier-a`: lower-case letters, digits and `-`.
+    #[n(1)]
+    pub name: String,
+    /// Where it listens: `sip:HOST`, with `:PORT` and `;transport=udp`, `tcp` or `tls` where that is said. A name is looked up as RFC 3263 has
+    /// it, and its addresses are tried in their order.
+    #[n(2)]
+    pub proxy: String,
+    /// By which this switch proves itself there; left out where its address is enough.
+    #[n(3)]
+    pub auth: Option<Login>,
+    /// Whose calls are taken as this carrier's, by their source: addresses, or networks such as `192.0.2.0/24`.
+    #[n(4)]
+    #[schema(value_type = Vec<String>)]
+    pub from: Vec<Network>,
+    /// What may be sent to it: numbers that begin so, such as `+44`. Of trunks with a `rate_deck` the cheapest is tried
+    /// first; else the one with the longest prefix, and then the one whose name comes first. None: it only brings calls.
+    #[n(5)]
+    pub prefixes: Vec<String>,
+    /// Calls at once that it carries at most, both ways together; an emergency call counts and is never refused for it. The next trunk takes what is more.
+    #[n(6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub channels: Option<u32>,
+    /// It is asked by OPTIONS so often whether it is there, such as `30s`. An address that does not answer is tried after all others until it does.
+    #[n(7)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub options_ping: Option<Span>,
+    /// Whom it shows when a call is led on to outside: `own`, the number of whoever leads it on, or `caller`, who called first, for carriers that take numbers
+    /// that are not the customer's: it is told in `Diversion` who leads him on.
+    #[n(8)]
+    pub shows: Shows,
+    /// What calls by it cost the provider. Of carriers that take a number the cheapest one is tried first; one whose list has no price
+    /// for it is not tried.
+    #[n(9, since = 2)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub rate_deck: String,
+    /// What it has to do over its last calls to keep its place. One that does less, or takes fewer than half of the calls, comes after all
+    /// others for a minute, or longer where that goes on.
+    #[n(10, since = 2)]
+    #[serde(skip_serializing_if = "Expected::is_nothing")]
+    pub expected: Expected,
+    /// Codecs that may be used there, such as `[PCMA, PCMU]`, the preferred one first; all when left out.
+    #[n(11, since = 2)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub codecs: Vec<String>,
+    /// Headers that calls to it carry beside the usual ones, by their names.
+    #[n(12, since = 2)]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub headers: BTreeMap<String, String>,
+    /// What stands before the digits of the number that is called: `+` when left out, and `""` for a carrier that wants the digits alone.
+    #[n(13, since = 2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub number_prefix: Option<String>,
+    /// Trunks that are as good and cost as much share their calls by their weights; one without a weight comes after them.
+    #[n(14, since = 2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub weight: Option<u32>,
+    /// When it gets calls, by the clock of the tenant who makes them, such as `{open: ["Mon-Fri 08:00-18:00"]}`; always when left out.
+    #[n(15, since = 2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hours: Option<Schedule>,
+    /// Sound is encrypted there (SRTP with keys by SDES, RFC 4568). It needs `transport=tls`, or anybody could read the keys.
+    #[n(16, since = 2)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub srtp: bool,
+    /// How numbers begin whose calls it brings, such as `+4420`, where several trunks have one address in `from`.
+    #[n(17, since = 2)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub brings: Vec<String>,
+    /// The country, such as `44`, of numbers that it writes without one: who calls, and who is called.
+    #[n(18, since = 2)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub country: String,
+    /// Up to seven more places where it listens, each written as `proxy` is. They are tried in their order when that one fails.
+    #[n(19, since = 2)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub backup_proxies: Vec<String>,
+}
+
+/// Proxies of a trunk beside its first.
+const BACKUP_PROXIES_MAX: usize = 7;
+/// Codecs that a trunk names.
+const CODECS_MAX: usize = 16;
+/// Headers that a trunk adds.
+const HEADERS_MAX: usize = 16;
+/// Headers that say what the call is, and that nobody else may write.
+const OWN_HEADERS: [&str; 27] = [
+    "Via",
+    "v",
+    "From",
+    "f",
+    "To",
+    "t",
+    "Call-ID",
+    "i",
+    "CSeq",
+    "Contact",
+    "m",
+    "Max-Forwards",
+    "Route",
+    "Record-Route",
+    "Content-Type",
+    "c",
+    "Content-Length",
+    "l",
+    "Authorization",
+    "Proxy-Authorization",
+    "Require",
+    "Supported",
+    "k",
+    "Allow",
+    "Expires",
+    "Session-Expires",
+    "x",
+];
+
+/// What is expected of a carrier; what is left out is not.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Expected {
+    /// Of 100 calls so many are answered.
+    #[n(1)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answered_percent: Option<u32>,
+    /// Callees ring so soon, such as `8s`.
+    #[n(2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub rings_within: Option<Span>,
+    /// The sound is as good as that, as CDRs have it: `350` is fair.
+    #[n(3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mos_x100: Option<u16>,
+    /// Most answers come no sooner than this, such as `1s`: a carrier that answers before the callee does charges for ringing.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub answers_after: Option<Span>,
+}
+
+impl Expected {
+    fn is_nothing(&self) -> bool {
+        *self == Expected::default()
+    }
+}
+
+/// See [`Trunk::shows`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Shows {
+    /// Whoever leads the call on, and pays for it.
+    #[default]
+    #[n(1)]
+    Own,
+    /// Who called first.
+    #[n(2)]
+    Caller,
+}
+
+/// Addresses that begin with the same bits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct Network {
+    /// The first of them.
+    #[n(1)]
+    pub address: IpAddr,
+    /// How many bits are the same.
+    #[n(2)]
+    pub bits: u8,
+}
+
+impl Resource for Trunk {
+    const NOUN: &'static str = "trunk";
+    const KEY: &'static str = "name";
+    const FIGURES: &'static [Figure] = &[
+        Figure {
+            name: "calls",
+            what: "How many calls it carries.",
+            count: |state, _, name| state.trunks.channels_in_use.get(name).copied().unwrap_or(0),
+        },
+        Figure {
+            name: "taken_percent",
+            what: "Of the last 20 calls that it was asked for, how many it took.",
+            count: |state, _, name| state.service(name).taken.percent(),
+        },
+        Figure {
+            name: "answered_percent",
+            what: "Of the last 20 that it took, how many were answered; 100 before the first.",
+            count: |state, _, name| state.service(name).answered.percent(),
+        },
+        Figure {
+            name: "rings_after_ms",
+            what: "How long it lately took until something was heard of the callee.",
+            count: |state, _, name| state.service(name).rang_ms,
+        },
+        Figure {
+            name: "mos_x100",
+            what: "How its last calls sounded: mean opinion score times 100; 0 when that is not known.",
+            count: |state, _, name| state.service(name).mos_x100.into(),
+        },
+        Figure {
+            name: "demoted",
+            what: "1 while it comes after all other trunks, because it did less than is expected.",
+            count: |state, _, name| state.service(name).open_demotion().is_some().into(),
+        },
+    ];
+    const IS_OF_PROVIDER: bool = true;
+    const MAX: usize = TRUNKS_MAX;
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn is_granted(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), Unfit> {
+        let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+        if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
+            return Err(Unfit::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+        }
+        Proxy::read("proxy", &self.proxy)?;
+        if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
+            return Err(Unfit::new("backup_proxies", format!("are more than {BACKUP_PROXIES_MAX}")));
+        }
+        self.backup_proxies.iter().try_for_each(|one| Proxy::read("backup_proxies", one).map(drop))?;
+        if let Some(wide) = self.from.iter().find(|network| network.is_wide()) {
+            return Err(Unfit::new("from", format!("has {wide}: nobody's own network is as wide as that")));
+        }
+        for (field, prefixes) in [("prefixes", &self.prefixes), ("brings", &self.brings)] {
+            if prefixes.iter().any(|prefix| !is_prefix(prefix)) {
+                return Err(Unfit::new(field, "are not all '+' and up to 15 digits"));
+            }
+        }
+        let is_odd = |ping: &Span| !(Span::seconds(5)..=Span::seconds(3_600)).contains(ping);
+        if self.options_ping.as_ref().is_some_and(is_odd) {
+            return Err(Unfit::new("options_ping", "is not 5s to 1h"));
+        }
+        self.check_rules()?;
+        let Expected { answered_percent, mos_x100, .. } = self.expected;
+        if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
+            return Err(Unfit::new("expected", "has more than 100 percent, or a MOS above 450"));
+        }
+        self.auth.as_ref().map_or(Ok(()), Login::check)
+    }
+
+    fn complete(&mut self, former: Option<&Trunk>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
+        credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
+        Ok(())
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        let deck = Some(&self.rate_deck).filter(|deck| !deck.is_empty());
+        deck.map(|deck| Reference { kind: Kind::RateDeck, key: deck.clone() }).into_iter().collect()
+    }
+
+    fn conceal(&mut self) {
+        if let Some(auth) = &mut self.auth {
+            auth.password = Secret::default();
+        }
+    }
+}
+
+impl Trunk {
+    /// Where it listens, in the order in which that is tried.
+    pub fn proxies(&self) -> impl Iterator<Item = Proxy<'_>> {
+        std::iter::once(&self.proxy)
+            .chain(&self.backup_proxies)
+            .filter_map(|one| Proxy::read("proxy", one).ok())
+    }
+
+    /// Whether what is said of codecs, headers and numbers can be said.
+    fn check_rules(&self) -> Result<(), Unfit> {
+        let is_token = |text: &str| {
+            (1..=NAME_MAX).contains(&text.len())
+                && text.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.!%*_+`'~".contains(&b))
+        };
+        if self.country.len() > 3 || !self.country.bytes().all(|b| b.is_ascii_digit()) {
+            return Err(Unfit::new("country", "is no country code of 1 to 3 digits, without '+'"));
+        }
+        if self.codecs.len() > CODECS_MAX || !self.codecs.iter().all(|codec| is_token(codec)) {
+            return Err(Unfit::new("codecs", format!("are not up to {CODECS_MAX} names such as PCMA")));
+        }
+        let is_own = |name: &str| OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name));
+        let is_text = |text: &str| text.len() <= URI_MAX && !text.chars().any(char::is_control);
+        for (name, value) in &self.headers {
+            if !is_token(name) || !is_text(value) {
+                return Err(Unfit::new("headers", format!("have {:?}, which is no header", shown(name))));
+            }
+            if is_own(name) {
+                return Err(Unfit::new("headers", format!("have {name}, which the switch writes itself")));
+            }
+        }
+        if self.headers.len() > HEADERS_MAX {
+            return Err(Unfit::new("headers", format!("are more than {HEADERS_MAX}")));
+        }
+        let is_dialled = |b: u8| b.is_ascii_digit() || b"+#*".contains(&b);
+        if self
+            .number_prefix
+            .as_ref()
+            .is_some_and(|prefix| prefix.len() > 16 || !prefix.bytes().all(is_dialled))
+        {
+            return Err(Unfit::new("number_prefix", "is not up to 16 of '+', '#', '*' and digits"));
+        }
+        if self.weight == Some(0) {
+            return Err(Unfit::new("weight", "is zero: a trunk without prefixes gets no calls"));
+        }
+        if self.hours.as_ref().is_some_and(|hours| hours.open.is_empty()) {
+            return Err(Unfit::new("hours", "have no `open`"));
+        }
+        match self.srtp && self.proxies().any(|proxy| proxy.transport != Some(Transport::Tls)) {
+            true => {
+                Err(Unfit::new("srtp", "needs a proxy with transport=tls: the keys stand in the messages"))
+            }
+            false => Ok(()),
+        }
+    }
+
+    /// Whether this switch registers there.
+    pub fn registers(&self) -> bool {
+        self.auth.as_ref().is_some_and(|auth| auth.register)
+    }
+
+    /// How many characters of a number it is named for; `None`: it takes no such number.
+    pub fn fits(&self, number: &str) -> Option<usize> {
+        self.prefixes.iter().filter(|prefix| number.starts_with(prefix.as_str())).map(String::len).max()
+    }
+
+    /// The same for a number that was called from outside.
+    pub fn brings(&self, number: &str) -> Option<usize> {
+        self.brings.iter().filter(|prefix| number.starts_with(prefix.as_str())).map(String::len).max()
+    }
+
+    /// Whether calls from this address are this carrier's.
+    pub fn sends_from(&self, address: IpAddr) -> bool {
+        self.from.iter().any(|network| network.has(address))
+    }
+}
+
+fn is_prefix(text: &str) -> bool {
+    let digits = text.strip_prefix('+');
+    digits.is_some_and(|digits| digits.len() <= 15 && digits.bytes().all(|b| b.is_ascii_digit()))
+}
+
+impl Network {
+    /// Whether this address is one of them.
+    pub fn has(&self, address: IpAddr) -> bool {
+        match (self.address, address.to_canonical()) {
+            (IpAddr::V4(own), IpAddr::V4(other)) => {
+                let mask = u32::MAX.checked_shl(32 - u32::from(self.bits)).unwrap_or(0);
+                (own.to_bits() ^ other.to_bits()) & mask == 0
+            }
+            (IpAddr::V6(own), IpAddr::V6(other)) => {
+                let mask = u128::MAX.checked_shl(128 - u32::from(self.bits)).unwrap_or(0);
+                (own.to_bits() ^ other.to_bits()) & mask == 0
+            }
+            _ => false,
+        }
+    }
+
+    /// More than the largest networks that one company has. `from` is all that proves who calls.
+    fn is_wide(&self) -> bool {
+        self.bits < if self.address.is_ipv4() { 8 } else { 16 }
+    }
+
+    /// Whether no bit is set behind those that count.
+    fn has_first(&self) -> bool {
+        match self.address {
+            IpAddr::V4(own) => own.to_bits().checked_shl(self.bits.into()).unwrap_or(0) == 0,
+            IpAddr::V6(own) => own.to_bits().checked_shl(self.bits.into()).unwrap_or(0) == 0,
+        }
+    }
+}
+
+impl FromStr for Network {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Network, String> {
+        let odd = || format!("{text:?} is neither an address nor a network such as 192.0.2.0/24");
+        let (address, bits) =
+            text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
+        let address: IpAddr = address.parse().map_err(|_| odd())?;
+        let most = if address.is_ipv4() { 32 } else { 128 };
+        let bits = bits.map_or(Some(most), |bits| bits.parse().ok().filter(|bits| *bits <= most));
+        let network = Network { address, bits: bits.ok_or_else(odd)? };
+        match network.has_first() {
+            true => Ok(network),
+            false => Err(format!("{text:?} has bits set behind its /{}", network.bits)),
+        }
+    }
+}
+
+impl fmt::Display for Network {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.address, self.bits)
+    }
+}
+
+impl Serialize for Network {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Network {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::Told;
+
+    fn trunk(proxy: &str) -> Trunk {
+        Trunk { name: "carrier-a".into(), proxy: proxy.into(), ..Trunk::default() }
+    }
+
+    #[test]
+    fn a_proxy_is_read_in_each_spelling() {
+        let (tcp, udp, tls) = (Some(Transport::Tcp), Some(Transport::Udp), Some(Transport::Tls));
+        for (written, host, port, transport) in [
+            ("sip:127.0.0.9:5070", "127.0.0.9", Some(5070), None),
+            ("carrier.example", "carrier.example", None, None),
+            ("sip:carrier.example;transport=TCP", "carrier.example", None, tcp),
+            ("sip:[2001:db8::1]:5060;transport=udp", "2001:db8::1", Some(5060), udp),
+            ("[2001:db8::1]", "2001:db8::1", None, None),
+            ("sips:carrier.example", "carrier.example", None, tls),
+            ("carrier.example:5061;transport=tls", "carrier.example", Some(5061), tls),
+        ] {
+            assert_eq!(Proxy::read("proxy", written), Ok(Proxy { host, port, transport }), "{written}");
+        }
+        for odd in [
+            "",
+            "sip:",
+            "sip:a b",
+            "sips:a;transport=udp",
+            "a:0",
+            "a:x",
+            "a:70000",
+            "a;transport=sctp",
+            "127.0.0.900",
+            "[::1]x",
+            "2001:db8::1",
+        ] {
+            assert_eq!(trunk(odd).check().map_err(|unfit| unfit.field), Err("proxy"), "{odd}");
+        }
+    }
+
+    #[test]
+    fn rules_that_can_not_be_followed_are_refused() {
+        for (rules, field) in [
+            (r#""headers":{"X-Account":"4711"},"codecs":["PCMA"],"number_prefix":"","weight":3"#, None),
+            (r#""hours":{"open":["Mon-Fri 08:00-18:00"]}"#, None),
+            (r#""srtp":true"#, Some("srtp")),
+            (r#""headers":{"from":"x"}"#, Some("headers")),
+            (r#""headers":{"X-A":"a\r\nVia: b"}"#, Some("headers")),
+            (r#""headers":{"X A":"a"}"#, Some("headers")),
+            (r#""codecs":["PCMA/8000"]"#, Some("codecs")),
+            (r#""number_prefix":"00x""#, Some("number_prefix")),
+            (r#""backup_proxies":["b.example","c d"]"#, Some("backup_proxies")),
+            (r#""weight":0"#, Some("weight")),
+            (r#""hours":{}"#, Some("hours")),
+        ] {
+            let text = format!(r#"{{"name":"a","proxy":"a.example",{rules}}}"#);
+            let trunk: Trunk = serde_json::from_str(&text).unwrap();
+            assert_eq!(trunk.check().err().map(|unfit| unfit.field), field, "{rules}");
+        }
+        assert_eq!(Trunk { srtp: true, ..trunk("sips:a.example") }.check(), Ok(()));
+    }
+
+    #[test]
+    fn a_network_has_the_addresses_that_begin_as_it_does() {
+        let network = |text: &str| text.parse::<Network>().unwrap();
+        let has = |of: &str, address: &str| network(of).has(address.parse().unwrap());
+        assert!(has("192.0.2.0/24", "192.0.2.255") && !has("192.0.2.0/24", "192.0.3.0"));
+        assert!(
+            has("192.0.2.7", "192.0.2.7")
+                && has("192.0.2.7", "::ffff:192.0.2.7")
+                && !has("192.0.2.7", "192.0.2.6")
+        );
+        assert!(has("0.0.0.0/0", "203.0.113.1") && !has("0.0.0.0/0", "::1"));
+        assert!(has("2001:db8::/32", "2001:db8:1::1") && !has("2001:db8::/32", "2001:db9::1"));
+        for odd in ["", "x", "192.0.2.0/33", "192.0.2.7/24", "192.0.2.0/", "192.0.2.0/24/1"] {
+            assert!(odd.parse::<Network>().is_err(), "{odd}");
+        }
+    }
+
+    #[test]
+    fn calls_are_not_taken_from_half_the_world() {
+        let from = |network: &str| Trunk { from: vec![network.parse().unwrap()], ..trunk("a.example") };
+        assert_eq!(from("0.0.0.0/0").check().map_err(|unfit| unfit.field), Err("from"));
+        assert_eq!(from("10.0.0.0/8").check(), Ok(()));
+    }
+
+    #[test]
+    fn the_longest_prefix_counts() {
+        let one = Trunk { prefixes: vec!["+".into(), "+44".into()], ..trunk("a") };
+        assert_eq!((one.fits("+4420"), one.fits("+49"), one.fits("101")), (Some(3), Some(1), None));
+    }
+
+    #[test]
+    fn a_password_stays_until_another_is_given_and_is_shown_to_nobody() {
+        let auth = |password: &str| {
+            Some(Login { username: "u".into(), password: Secret(password.into()), register: false })
+        };
+        let former = Trunk { auth: auth("topsecret"), ..trunk("a") };
+        let mut now = Trunk { auth: auth(""), ..trunk("b") };
+        now.complete(Some(&former), "", &Told).unwrap();
+        assert_eq!((now.check(), &now.auth), (Ok(()), &former.auth));
+        now.conceal();
+        assert_eq!(now.check().map_err(|unfit| unfit.field), Err("auth"));
+        assert!(!serde_json::to_string(&now).unwrap().contains("topsecret"));
+    }
+}

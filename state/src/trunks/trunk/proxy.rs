@@ -1,0 +1,73 @@
+//! Where a carrier listens.
+
+use std::net::IpAddr;
+
+use super::Unfit;
+use crate::registrations::Transport;
+
+/// A proxy's address, read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Proxy<'a> {
+    /// Name or address, without brackets.
+    pub host: &'a str,
+    /// If it is said.
+    pub port: Option<u16>,
+    /// If it is said.
+    pub transport: Option<Transport>,
+}
+
+impl<'a> Proxy<'a> {
+    /// Reads what stands in this field of a trunk.
+    pub(super) fn read(field: &'static str, written: &'a str) -> Result<Proxy<'a>, Unfit> {
+        let unfit = |why: &str| Unfit::new(field, why);
+        if written.is_empty() {
+            return Err(unfit("is missing"));
+        }
+        let secure = written.strip_prefix("sips:");
+        let text = secure.or_else(|| written.strip_prefix("sip:")).unwrap_or(written);
+        let (place, parameters) = text.split_once(';').unwrap_or((text, ""));
+        let transport = match parameters.to_ascii_lowercase().as_str() {
+            "" | "transport=tcp" | "transport=tls" if secure.is_some() => Some(Transport::Tls),
+            "" => None,
+            "transport=udp" if secure.is_none() => Some(Transport::Udp),
+            "transport=tcp" => Some(Transport::Tcp),
+            "transport=tls" => Some(Transport::Tls),
+            _ if secure.is_some() => return Err(unfit("is sips:, which goes by TLS alone")),
+            _ => return Err(unfit("has a parameter that is none of transport=udp, tcp and tls")),
+        };
+        let (host, port) = match place.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            Some((host, rest)) => (host, rest.strip_prefix(':').or((!rest.is_empty()).then_some(rest))),
+            None => place.split_once(':').map_or((place, None), |(host, port)| (host, Some(port))),
+        };
+        let is_host = |b: u8| b.is_ascii_alphanumeric() || b"-._:".contains(&b);
+        let is_address = host.parse::<IpAddr>().is_ok();
+        // No top-level domain is a number: 127.0.0.900 is an address that went wrong.
+        let is_number = |label: &str| label.bytes().all(|b| b.is_ascii_digit());
+        let is_odd_address =
+            !is_address && host.rsplit('.').find(|label| !label.is_empty()).is_none_or(is_number);
+        if host.is_empty()
+            || host.len() > 253
+            || !host.bytes().all(is_host)
+            || (host.contains(':') && !is_address)
+            || is_odd_address
+        {
+            return Err(unfit("is not sip:HOST, sip:HOST:PORT or the like"));
+        }
+        let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
+        match port {
+            Some(None) => Err(unfit("has a port that is not 1 to 65535")),
+            Some(Some(port)) => Ok(Proxy { host, port: Some(port), transport }),
+            None => Ok(Proxy { host, port: None, transport }),
+        }
+    }
+
+    /// The host as it stands in a URI.
+    pub fn uri_host(&self) -> String {
+        if self.host.contains(':') { format!("[{}]", self.host) } else { self.host.to_owned() }
+    }
+
+    /// The address, where it is one.
+    pub fn address(&self) -> Option<IpAddr> {
+        self.host.parse().ok()
+    }
+}

@@ -1,0 +1,6 @@
+//! Failover of one call: checkpoints, handover, takeover, and the re-INVITEs that retarget its phones.
+
+pub(super) mod checkpoint;
+pub(super) mod handover;
+pub(super) mod retarget;
+pub(super) mod takeover;

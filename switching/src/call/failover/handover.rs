@@ -1,0 +1,156 @@
+//! A call that is handed over to another node on purpose. It is *frozen* first: from the proposal on, until the log has said
+//! what became of it, nothing is said for it here, so that at no time two nodes speak.
+
+use tandem_sip::message::Message;
+use tandem_sip::transaction::ServerKey;
+use tandem_state::{Cause, Command, Flow, NodeId, Refusal, Reply};
+
+use crate::call::{Call, Chore, Input, Output, Phase, Proposal};
+use crate::machine::{Machine, Now};
+
+/// A call whose move the log decides on.
+#[derive(Debug, Clone)]
+pub(in crate::call) struct Frozen {
+    to: NodeId,
+    waiting: Vec<Input>,
+    /// The outcome was not known: it is asked for again then.
+    again_ms: Option<u64>,
+}
+
+/// Inputs that wait at most; later ones are lost as on a lossy link.
+const WAITING_MAX: usize = 64;
+/// Wait before a move with an unknown outcome is proposed again.
+const AGAIN_MS: u64 = 1_000;
+
+impl Frozen {
+    pub(in crate::call) fn again_ms(&self) -> Option<u64> {
+        self.again_ms
+    }
+
+    /// What waits and is the new owner's: requests, and why the call is to end, if it is.
+    fn into_legacy(self) -> (Vec<(ServerKey, Message, Flow)>, Option<Cause>) {
+        let hang_up = self.waiting.iter().find_map(|input| match input {
+            Input::HangUp(cause) => Some(*cause),
+            _ => None,
+        });
+        let request = |input| match input {
+            Input::Request { key, message, flow, .. } => Some((key, message, flow)),
+            _ => None,
+        };
+        (self.waiting.into_iter().filter_map(request).collect(), hang_up)
+    }
+}
+
+impl Call {
+    /// Hands the call over, if it was answered and nothing of it is open just now; who wants it moved asks again.
+    pub(in crate::call) fn hand_over(&mut self, to: NodeId) {
+        let talks = matches!(self.phase, Phase::Talking { .. } | Phase::Served { .. });
+        let settled = |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none();
+        let settled = settled(&self.caller) && self.winner().is_none_or(settled);
+        if !talks
+            || self.create != crate::call::Creation::Created
+            || !settled
+            || self.exchange.is_some()
+            || !self.infos.is_empty()
+            || self.is_moving()
+            || self.held_back.is_some()
+        {
+            return;
+        }
+        self.frozen = Some(Frozen { to, waiting: Vec::new(), again_ms: None });
+        self.propose_move();
+    }
+
+    /// All who are in the caller's room are there.
+    pub(in crate::call) fn meets_at(&mut self, node: NodeId) {
+        let running = self.running.as_mut().filter(|running| running.seat.is_some());
+        running
+            .into_iter()
+            .for_each(|running| running.meets_at = Some(node).filter(|node| *node != self.node));
+    }
+
+    /// He goes there as soon as nothing of his call is open.
+    pub(in crate::call) fn goes_to_meet(&mut self) {
+        if let Some(to) =
+            self.running.as_ref().and_then(|running| running.meets_at).filter(|_| !self.is_frozen())
+        {
+            self.hand_over(to);
+        }
+    }
+
+    /// The log decides whether it is this node's still.
+    pub fn is_frozen(&self) -> bool {
+        self.frozen.is_some()
+    }
+
+    fn propose_move(&mut self) {
+        let Some(frozen) = &mut self.frozen else { return };
+        frozen.again_ms = None;
+        let (call, epoch, to) = (self.id, self.epoch, frozen.to);
+        let command = Command::MoveCall { call, epoch, to, change: self.change(None) };
+        self.put(Chore::Propose { what: Proposal::Move, command: Box::new(command) });
+    }
+
+    /// An input of a call that may be another node's by now: only the log's word counts. Gives back what is to be taken.
+    pub(in crate::call) fn unless_frozen(&mut self, input: Input) -> Option<Input> {
+        let Some(frozen) = &mut self.frozen else { return Some(input) };
+        match input {
+            Input::Lost | Input::Proposed { what: Proposal::Move, .. } => return Some(input),
+            Input::Move { .. } => {}
+            other if frozen.waiting.len() < WAITING_MAX => frozen.waiting.push(other),
+            _ => {}
+        }
+        None
+    }
+
+    /// What the log said to the move.
+    pub(in crate::call) fn move_decided(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+        match outcome {
+            Some(Ok(_)) => self.lost_by_outcome(),
+            // It stays here.
+            Some(Err(_)) => {
+                self.running.iter_mut().for_each(|running| running.meets_at = None);
+                self.thaw(now);
+            }
+            None => {
+                if let Some(frozen) = &mut self.frozen {
+                    frozen.again_ms = Some(now.steady_ms.saturating_add(AGAIN_MS));
+                }
+            }
+        }
+    }
+
+    fn thaw(&mut self, now: Now) {
+        let Some(frozen) = self.frozen.take() else { return };
+        for input in frozen.waiting {
+            self.handle_input(now, input);
+        }
+    }
+
+    pub(in crate::call) fn move_is_due(&mut self, now: Now) {
+        if self.frozen.as_ref().and_then(Frozen::again_ms).is_some_and(|at| now.steady_ms >= at) {
+            self.propose_move();
+        }
+    }
+
+    /// The media of a call that moved on purpose carries on until the phones have heard of its new place; what they asked
+    /// meanwhile is passed on.
+    pub(in crate::call) fn leave_to_successor(&mut self) {
+        match self.frozen.take() {
+            Some(frozen) => {
+                // What the switch says itself ends now, or the phone would hear two nodes at once.
+                if let Some(mut plan) = self.plan_of_flow() {
+                    plan.ends.iter_mut().for_each(|end| end.may_receive = false);
+                    self.put(Chore::SetMedia(plan));
+                }
+                self.put(Chore::LeaveMedia);
+                let (requests, hang_up) = frozen.into_legacy();
+                if !requests.is_empty() {
+                    self.put(Output::PassOn { requests });
+                }
+                hang_up.into_iter().for_each(|cause| self.put(Chore::PassOnHangUp(cause)));
+            }
+            None => self.put(Chore::CloseMedia),
+        }
+    }
+}

@@ -1,0 +1,348 @@
+//! A call that another node owned goes on here: what is missing is said again, and each phone is told where the call is now
+//! ([`super::retarget`]).
+//!
+//! The dialogs come from the log, so their latest CSeq and description may not be in it: this ownership's numbers begin
+//! with a block of their own, above anything that the former owner can have sent.
+
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use tandem_media::plan::EndId;
+use tandem_sip::dialog::Dialog;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::name_addr::NameAddr;
+use tandem_sip::transaction::ServerKey;
+use tandem_sip::uri::Uri;
+use tandem_state as state;
+use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State};
+
+use super::retarget::{MediaMove, Way};
+use crate::call::flow::Running;
+use crate::call::flow::position::Place;
+use crate::call::leg::{Hold, Leg, LegMedia, Stage};
+use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
+use crate::call::{Call, Chore, Creation, Heard, Output, Phase, Settings, Telling};
+use crate::machine::Now;
+use crate::routing::caller_id;
+use crate::routing::trunks::Line;
+
+/// What a call is taken over from.
+#[derive(Debug, Clone)]
+pub struct Takeover {
+    /// Its record, of the new ownership.
+    pub call: state::Call,
+    /// Its legs, with what was found for each.
+    pub legs: Vec<TakenLeg>,
+    /// The new owner.
+    pub node: NodeId,
+    /// Under which lease.
+    pub node_epoch: NodeEpoch,
+    /// The former owner's process has ended. Else the call's media may still run through it, and one phone is told after the
+    /// other, so that a call that works is made no worse.
+    pub is_proven: bool,
+    /// Numbers that shape the call.
+    pub settings: Settings,
+    /// What began it, if the log has it: the caller's 200 may be missing.
+    pub invite: Option<Message>,
+    /// The callflow that it is in, with the tenant's domain.
+    pub place: Option<(Place, String)>,
+    /// Legs that the former owner rang for that, each with a way to its phone.
+    pub rang: Vec<(LegRecord, Way)>,
+    /// Who hears it.
+    pub heard: Option<Heard>,
+    /// More ends of the media session, for [lines beside the sound](crate::call::lines_beside).
+    pub spare: Vec<(EndId, SocketAddr)>,
+}
+
+/// A leg that is taken over.
+#[derive(Debug, Clone)]
+pub struct TakenLeg {
+    /// As the log has it.
+    pub record: LegRecord,
+    /// Our RTP address towards its phone.
+    pub media: SocketAddr,
+    /// How the phone may be reached now, the best first.
+    pub ways: Vec<Way>,
+    /// The trunk, if a carrier is there.
+    pub line: Option<Arc<Line>>,
+}
+
+/// A 2xx or an ACK that is younger than this may still be missing (RFC 3261 section 13.3.1.4: 64 T1).
+const UNSETTLED_MS: u64 = 32_000;
+
+impl Call {
+    /// The call as this node goes on with it; its first outputs wait. `None` for one that is neither between two legs nor in a callflow.
+    pub fn take_over(now: Now, takeover: Takeover) -> Option<Call> {
+        let Takeover {
+            call: record,
+            legs,
+            node,
+            node_epoch,
+            is_proven,
+            settings,
+            invite,
+            place,
+            rang,
+            heard,
+            spare,
+        } = takeover;
+        let (caller, callee) = sides(legs)?;
+        if callee.is_none() && place.is_none() {
+            return None;
+        }
+        let attempt = record.attempts.values().rev().find(|attempt| attempt.answer.is_some())?.clone();
+        let epoch = record.epoch;
+        let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
+        let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
+        let caller = taken(caller, EndId(0), block);
+        let callee = callee.map(|callee| taken(callee, EndId(1), block));
+        let (is_called, party) = (caller.direction == LegDirection::Out, caller.party.clone());
+        let shown = |domain: &str| match &invite {
+            // Who called first has put him through.
+            _ if is_called => caller_id::named(&party, domain),
+            Some(invite) => caller_id::of_caller(&record.from, domain, invite),
+            None => caller_id::named(&record.from, domain),
+        };
+        let running = place
+            .filter(|_| callee.is_none())
+            .map(|(place, domain)| Box::new(Running::new(place, shown(&domain), domain)));
+        let talked_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
+        let until_ms = now.steady_ms + settings.talk_max_ms.saturating_sub(talked_ms);
+        let mut call = Call {
+            id: record.id,
+            interaction: record.interaction,
+            tenant: record.tenant,
+            node,
+            node_epoch,
+            epoch,
+            direction: record.direction,
+            from: record.from,
+            to: record.to,
+            start: record.start,
+            settings,
+            phase: match &callee {
+                Some(callee) => Phase::Talking { winner: callee.id, until_ms },
+                None => Phase::Served { until_ms },
+            },
+            create: Creation::Created,
+            recorded: false,
+            best_cause: state::Cause::Unreachable,
+            max_forwards: 70,
+            caller,
+            callees: callee.into_iter().collect(),
+            attempt,
+            tries: Vec::new(),
+            inbound: None,
+            outage_ms: record.lost.map_or(0, |lost| now.cluster.since_ms(lost)),
+            running,
+            early: None,
+            exchange: None,
+            infos: Vec::new(),
+            outputs: VecDeque::new(),
+            gone: Vec::new(),
+            keeps_invite: true,
+            telling: Telling::Nothing,
+            frozen: None,
+            is_help: false,
+            help_ms: None,
+            spare,
+            held_back: None,
+            transfer: None,
+            credit: Default::default(),
+            verdict: None,
+            tape: Default::default(),
+            heard,
+            summons: None,
+        };
+        if record.tape.is_some_and(|tape| tape.since.is_some()) {
+            call.goes_on_taping(record.queued.map(|queued| queued.queue).unwrap_or_default());
+        }
+        let mut attempts = record.attempts;
+        for (leg, _) in rang.iter().filter(|(leg, _)| call.running.is_some() && leg.answered.is_some()) {
+            let is_his =
+                |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == leg.party.number;
+            let end = AttemptEnd { at: now.cluster, cause: Cause::NodeLost };
+            attempts.values_mut().filter(is_his).for_each(|attempt| attempt.end = Some(end.clone()));
+        }
+        call.take_attempts(attempts);
+        let ids: Vec<LegId> = call.leg_ids().collect();
+        for id in ids {
+            call.put(Output::Listen(id));
+            let settings = call.settings.clone();
+            if let Some(leg) = call.leg(id) {
+                leg.encrypt_as_before();
+                leg.meet_browser_again(&settings);
+            }
+            let said = call.leg(id).and_then(|leg| leg.media.local.clone());
+            said.into_iter().for_each(|said| call.give_lines(id, &said));
+        }
+        call.set_media();
+        let is_unanswered = call.hold_offer(answered_cseq);
+        if talked_ms < UNSETTLED_MS {
+            if !is_unanswered {
+                call.acknowledge_again(answered_cseq);
+            }
+            // One who put the other through is gone, and the INVITE was his.
+            let is_callers = |invite: &Message| invite.call_id() == call.caller.dialog.call_id;
+            invite.filter(is_callers).into_iter().for_each(|invite| call.answer_again(now, invite));
+        }
+        match is_unanswered {
+            true => call.begin_refresh_by_caller(now),
+            false => call.begin_refresh(now, is_proven),
+        }
+        call.goes_on_transferring(&rang);
+        call.go_on_in_flow(now, rang);
+        call.watch_credit(now);
+        Some(call)
+    }
+
+    /// The callee's first 2xx has an offer that the caller has not answered, by what the log knows: its ACK waits for that
+    /// answer. True if it is so.
+    fn hold_offer(&mut self, cseq: u32) -> bool {
+        let is_unanswered = self.caller.media.remote.is_none();
+        let callee =
+            self.callees.first_mut().filter(|leg| is_unanswered && leg.direction == LegDirection::Out);
+        let Some(callee) = callee.filter(|leg| leg.media.local.is_none() && leg.media.remote.is_some())
+        else {
+            return false;
+        };
+        callee.ack_due = Some(cseq);
+        true
+    }
+
+    /// The callee's first 2xx may be without its ACK.
+    fn acknowledge_again(&mut self, cseq: u32) {
+        let product = self.settings.product.clone();
+        let Some(callee) = self.callees.first() else { return };
+        let ack = callee.ack(cseq, None, &product);
+        let flow = callee.flow.clone();
+        if let Some(message) = ack.filter(|_| callee.direction == LegDirection::Out) {
+            self.put(Chore::Send { message, flow });
+        }
+    }
+
+    /// The caller may be without its 200, whose Contact was the lost node: it gets one from here, until it acknowledges that or
+    /// knows better where its call is.
+    fn answer_again(&mut self, now: Now, invite: Message) {
+        let (description, flow) = (self.caller.renewed_offer(), self.caller.flow.clone());
+        let response =
+            self.caller.response(&invite, 200, None, description.as_deref(), &self.settings.product);
+        let Some(response) = response else { return };
+        let (key, cseq) = (ServerKey::of(&invite), invite.cseq().number);
+        self.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
+        if let Some(wait) = &mut self.caller.unacknowledged {
+            wait.is_first = false;
+        }
+        self.put(Output::Adopt { invite, flow });
+        self.put(Output::Respond { key, message: response });
+    }
+
+    /// Legs that a former owner rang: each stops by a CANCEL as that owner would have sent it. Its answer goes to the lost node,
+    /// so that it is sent once; the INVITE's `Expires` ends what it does not reach.
+    pub(in crate::call) fn stop_ringing(&mut self, rang: Vec<(LegRecord, Way)>) {
+        let product = self.settings.product.clone();
+        let block = u32::try_from(self.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
+        for (record, way) in rang {
+            self.gone.push(record.id);
+            let (flow, sent_by) = (way.flow, host_port_of(&record.dialog.contact));
+            let Some(sent_by) = sent_by else { continue };
+            let (media, cseq) = (self.caller.media.here, record.dialog.local_cseq);
+            let mut leg = taken(TakenLeg { record, media, ways: Vec::new(), line: None }, EndId(0), 0);
+            (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
+            if leg.answered.is_some() {
+                // He was being asked whether he takes the call.
+                leg.dialog.local_cseq = block;
+                let reason = crate::call::signalling::messages::reason(Cause::NodeLost);
+                let bye = leg.request(&Method::Bye, None, Some(&reason), &product);
+                bye.into_iter().for_each(|message| self.put(Output::Request { message, flow: flow.clone() }));
+                continue;
+            }
+            let invite = leg.invite(None, 0, &product, 70);
+            let cancel =
+                invite.and_then(|invite| crate::call::signalling::messages::cancel(&invite, Cause::NodeLost));
+            if let Some(message) = cancel {
+                self.put(Chore::Send { message, flow });
+            }
+        }
+    }
+}
+
+/// The caller, and who talks to it.
+fn sides(legs: Vec<TakenLeg>) -> Option<(TakenLeg, Option<TakenLeg>)> {
+    let mut legs = legs.into_iter();
+    match (legs.next()?, legs.next(), legs.next()) {
+        (mut one, Some(mut other), None) if other.record.direction == LegDirection::In => {
+            // The first end is the caller's.
+            std::mem::swap(&mut one.media, &mut other.media);
+            Some((other, Some(one)))
+        }
+        (one, other, None) => Some((one, other)),
+        _ => None,
+    }
+}
+
+/// The legs of a call, as the log has them.
+pub fn legs_of<'a>(view: &'a State, call: &'a state::Call) -> impl Iterator<Item = &'a LegRecord> {
+    call.legs.iter().filter_map(|leg| view.calls.legs.get(leg))
+}
+
+/// What began a call, if the log has it.
+pub fn invite_of(call: &state::Call) -> Option<Message> {
+    Message::parse(call.invite.as_ref()?.bytes().to_vec().into()).ok()
+}
+
+/// The call that this very INVITE began, or the one that this CANCEL means, by the log.
+pub fn begun_by<'a>(view: &'a State, request: &Message) -> Option<&'a state::Call> {
+    let is_it = |invite: &Message| ServerKey::of(invite) == ServerKey::of_invite(request);
+    view.calls_from(request.call_id()).find(|call| invite_of(call).as_ref().is_some_and(is_it))
+}
+
+/// `host:port` of a Contact of ours.
+fn host_port_of(contact: &str) -> Option<String> {
+    let contact = NameAddr::parse(contact).ok()?;
+    let uri = Uri::parse(contact.uri).ok()?;
+    Some(format!("{}:{}", uri.host, uri.port?))
+}
+
+/// A leg as the log has it, with this ownership's numbers.
+fn taken(taken: TakenLeg, end: EndId, epoch: u32) -> Leg {
+    let TakenLeg { record, media, ways, line } = taken;
+    let block = epoch.saturating_mul(CSEQ_BLOCK);
+    let text = |text: String| (!text.is_empty()).then(|| text.into());
+    let dialog = Dialog {
+        call_id: record.dialog.call_id,
+        local: record.dialog.local,
+        remote: record.dialog.remote,
+        route_set: record.dialog.route_set,
+        remote_target: record.dialog.remote_target,
+        local_cseq: block,
+        remote_cseq: Some(record.dialog.remote_cseq).filter(|cseq| *cseq > 0),
+    };
+    let media = LegMedia {
+        end,
+        here: media,
+        local: text(record.media.local_sdp),
+        remote: text(record.media.remote_sdp),
+        session_id: record.media.session_id,
+        version: u64::from(epoch).saturating_mul(VERSION_BLOCK),
+        codec: record.media.codec,
+        lines: Vec::new(),
+        key: None,
+        browser: None,
+    };
+    let (flow, sent_by) = (record.flow, String::new());
+    let mut leg = Leg {
+        ways: ways.into(),
+        line,
+        stage: Stage::Confirmed,
+        opened_cseq: block,
+        media_move: MediaMove::Offered,
+        hold: if record.held { Hold::Held } else { Hold::Talking },
+        answered: record.answered,
+        ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
+    };
+    leg.take_way();
+    leg
+}

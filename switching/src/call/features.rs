@@ -1,0 +1,11 @@
+//! Features of one call: transfer, pickup, recording, monitoring, fax, emergency and originated calls.
+
+pub(super) mod confirmation;
+pub(super) mod emergency;
+pub(super) mod fax;
+pub(super) mod link;
+pub(super) mod monitoring;
+pub(super) mod originate;
+pub(super) mod pickup;
+pub(super) mod recording;
+pub(super) mod transfer;

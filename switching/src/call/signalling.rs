@@ -1,0 +1,15 @@
+//! SIP signalling of a call: dialling, answering, re-INVITE, PRACK, redirects and session timers.
+
+pub(super) mod abandoned_invite;
+pub(super) mod answer;
+pub(super) mod carrier_rejection;
+pub(super) mod challenge;
+pub(super) mod dial;
+pub(super) mod endpoint;
+pub(super) mod fork;
+pub(super) mod info;
+pub(super) mod messages;
+pub(super) mod prack;
+pub(super) mod redirect;
+pub(super) mod reinvite;
+pub(super) mod session_timer;

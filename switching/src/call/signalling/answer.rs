@@ -1,0 +1,284 @@
+//! The answer: the winner's ACK, the checkpoint, the caller's 200 and its repeats.
+
+use std::sync::Arc;
+
+use tandem_sip::message::Message;
+use tandem_state::{CallNote, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
+
+use crate::call::features::confirmation::Asked;
+use crate::call::leg::{Leg, Stage};
+use crate::call::{Call, Chore, Creation, Output, Phase, Proposal, Telling};
+use crate::machine::Now;
+use crate::refusal;
+
+/// An answer that is younger may never have been heard: its 200 is repeated for 32 s.
+const UNSETTLED_MS: u64 = 40_000;
+
+impl Call {
+    /// A 2xx to the first INVITE of a callee's leg.
+    pub(in crate::call) fn answered(&mut self, now: Now, id: LegId, message: &Message) {
+        let Some(leg) = self.leg(id) else { return };
+        match leg.stage {
+            Stage::Inviting { cancel: None, .. } => {}
+            Stage::Inviting { cancel: Some(cause), .. } | Stage::Cancelling { cause } => {
+                return self.refuse_late_answer(now, id, cause, message);
+            }
+            Stage::Over if leg.answered.is_none() => {
+                return self.refuse_late_answer(now, id, Cause::Cancelled, message);
+            }
+            Stage::Confirmed | Stage::Over | Stage::Leaving { .. } => {
+                return self.answered_again(id, message);
+            }
+            Stage::Invited { .. } => return,
+        }
+        leg.confirm(message);
+        leg.session_by_answer(now, message);
+        leg.answered = Some(now.cluster);
+        // The first description is the answer, and may stand in a 183 alone (RFC 3261 section 13.2.1).
+        let description = super::messages::description(message).or_else(|| leg.media.remote.clone());
+        leg.media.remote = description;
+        leg.ack_due = Some(leg.first_cseq());
+        if leg.is_answered_in_clear() || leg.is_answered_with_foreign_codec() {
+            return self.finish(now, Cause::MediaNotAcceptable);
+        }
+        match leg.asked {
+            Asked::Due => self.ask_to_take(now, id),
+            _ => self.won(now, id),
+        }
+    }
+
+    /// This phone takes the call.
+    pub(in crate::call) fn won(&mut self, now: Now, id: LegId) {
+        if self.running.is_some() {
+            self.take_from_flow(now, id);
+        }
+        self.answer_attempt(now);
+        self.phase = Phase::Answering { winner: id };
+        self.leave_dial(now, Some(id), Cause::AnsweredElsewhere);
+        let Some(description) = self.leg(id).and_then(|leg| leg.media.remote.clone()) else {
+            return self.finish(now, Cause::MediaNotAcceptable);
+        };
+        let has_own_codecs = self.leg(id).is_some_and(|leg| leg.is_offered_ours);
+        let is_told = matches!(self.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
+        let is_told = is_told && self.keeps_what_was_told(id);
+        match self.caller.stage {
+            Stage::Invited { .. } if has_own_codecs => {
+                if !self.caller.answer_with(&description) && self.caller.speak().is_none() {
+                    return self.finish(now, Cause::MediaNotAcceptable);
+                }
+                self.caller.note_own_codec();
+                self.leg(id).into_iter().for_each(Leg::note_own_codec);
+            }
+            Stage::Invited { .. } if is_told => {}
+            Stage::Invited { .. } => {
+                if self.caller.local_answer(&description).is_none() {
+                    return self.finish(now, Cause::MediaNotAcceptable);
+                }
+                self.note_codec();
+            }
+            _ => self.leg(id).into_iter().for_each(Leg::note_own_codec),
+        }
+        self.update_hold();
+        self.set_media();
+        if self.create == Creation::Created && self.telling == Telling::Nothing {
+            self.propose_answer();
+        }
+        self.help_is_there(now);
+    }
+
+    /// The checkpoint of the answer; the caller's 200 goes out after it.
+    pub(in crate::call) fn propose_answer(&mut self) {
+        self.propose_checkpoint(Proposal::Answer, self.change(Some(CallNote::Answered)));
+    }
+
+    /// The answer is recorded: both hear of it. A phone that was acknowledged before would stay in a dialog that nobody knows, if
+    /// the answer never came into the log.
+    pub(in crate::call) fn answer_recorded(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+        let winner = match self.phase {
+            Phase::Answering { winner } => Some(winner),
+            Phase::Greeting { .. } => None,
+            _ => return,
+        };
+        match outcome {
+            Some(Ok(_)) => {}
+            Some(Err(refused)) => return self.finish(now, refusal::cause_of_refusal(&refused)),
+            None => return self.finish(now, Cause::Internal),
+        }
+        self.help_ms = None;
+        let Stage::Invited { key, invite } = &self.caller.stage else {
+            return winner.into_iter().for_each(|winner| self.join(now, winner));
+        };
+        let (key, invite) = (key.clone(), invite.clone());
+        if self.answer_waits() {
+            return;
+        }
+        if let Some(winner) = winner.filter(|_| self.caller.media.remote.is_some()) {
+            self.acknowledge_if_due(winner);
+        }
+        let description = self.caller.media.local.clone();
+        let response =
+            self.caller.response(&invite, 200, None, description.as_deref(), &self.settings.product);
+        let Some(response) = response else { return self.finish(now, Cause::Internal) };
+        self.caller.stage = Stage::Confirmed;
+        self.caller.answered = Some(now.cluster);
+        let cseq = invite.cseq().number;
+        self.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
+        let until_ms = now.steady_ms + self.settings.talk_max_ms;
+        self.phase = match winner {
+            Some(winner) => Phase::Talking { winner, until_ms },
+            None => Phase::Served { until_ms },
+        };
+        self.running = self.running.take().filter(|_| winner.is_none());
+        self.set_media();
+        self.put(Output::Respond { key, message: response });
+        winner.into_iter().for_each(|winner| self.answer_joiner(now, winner));
+        self.turns_if_due(now);
+    }
+
+    /// A phone that answered although it was told to stop: it is thanked and left (RFC 3261 section 13.2.2.4).
+    fn refuse_late_answer(&mut self, now: Now, id: LegId, cause: Cause, message: &Message) {
+        if let Some(leg) = self.leg(id) {
+            leg.confirm(message);
+            leg.answered = Some(now.cluster);
+            leg.ack_due = Some(leg.first_cseq());
+        }
+        self.acknowledge(id, None);
+        self.bye(id, cause);
+        self.over_when_done();
+    }
+
+    /// A 2xx that nobody waits for (any more): our ACK was lost, or there was none. One whose ACK waits for the other
+    /// side's answer goes on waiting.
+    pub(in crate::call) fn repeat_ack(&mut self, id: LegId, message: &Message) {
+        let product = self.settings.product.clone();
+        let Some(leg) = self.leg(id) else { return };
+        let cseq = message.cseq().number;
+        if leg.ack_due == Some(cseq) {
+            return;
+        }
+        let sent = leg.ack.clone().filter(|(acknowledged, _)| *acknowledged == cseq).map(|(_, ack)| ack);
+        let Some(message) = sent.or_else(|| leg.ack(cseq, None, &product)) else { return };
+        let flow = leg.flow.clone();
+        self.put(Chore::Send { message, flow });
+    }
+
+    /// Who was asked whether he takes the call has his ACK already.
+    pub(in crate::call) fn acknowledge_if_due(&mut self, id: LegId) {
+        if self.leg(id).is_some_and(|leg| leg.ack_due.is_some()) {
+            self.acknowledge(id, None);
+        }
+    }
+
+    /// Sends the ACK to a 2xx of the leg's last INVITE.
+    pub(in crate::call) fn acknowledge(&mut self, id: LegId, description: Option<&str>) {
+        let product = self.settings.product.clone();
+        let Some(leg) = self.leg(id) else { return };
+        let cseq = leg.ack_due.take().unwrap_or(leg.dialog.local_cseq);
+        let Some(message) = leg.ack(cseq, description, &product) else { return };
+        leg.ack = Some((cseq, message.clone()));
+        let flow = leg.flow.clone();
+        self.put(Chore::Send { message, flow });
+    }
+
+    /// The ACK to a 2xx of ours; with a delayed offer it carries the answer that the other side waits for.
+    pub(in crate::call) fn acknowledged(&mut self, now: Now, id: LegId, message: &Message) {
+        let peer = self.peer_of(id);
+        let Some(leg) = self.leg(id).filter(|leg| leg.holds(message)) else { return };
+        let cseq = message.cseq().number;
+        match &leg.unacknowledged {
+            Some(wait) if wait.cseq == cseq => leg.unacknowledged = None,
+            Some(_) | None => return,
+        }
+        if let Stage::Leaving { cause } = leg.stage {
+            self.bye(id, cause);
+            return self.over_when_done();
+        }
+        self.end_exchange(id);
+        if id == self.caller.id && self.is_served() {
+            return self.greeted(now, super::messages::description(message));
+        }
+        if matches!(self.phase, Phase::Answering { .. }) {
+            // Somebody took the caller while his 200 was on its way: he answers no offer of theirs.
+            return;
+        }
+        let Some(peer) = peer else { return };
+        if self.leg(peer).is_none_or(|leg| leg.ack_due.is_none()) {
+            return;
+        }
+        self.answer_held_offer(now, id, peer, super::messages::description(message));
+    }
+
+    /// What `id` says to the offer in the 2xx of `peer`, whose ACK waited for it. The log learns of it: who takes the call over
+    /// has to know what both agreed on.
+    pub(in crate::call) fn answer_held_offer(
+        &mut self,
+        now: Now,
+        id: LegId,
+        peer: LegId,
+        answer: Option<Arc<str>>,
+    ) {
+        let Some(answer) = answer else {
+            return self.finish(now, Cause::MediaNotAcceptable);
+        };
+        if let Some(leg) = self.leg(id) {
+            leg.media.remote = Some(answer.clone());
+        }
+        let local = self.leg(peer).and_then(|leg| leg.local_answer(&answer));
+        self.acknowledge(peer, local.as_deref());
+        self.note_codec();
+        let note = self.update_hold();
+        self.set_media();
+        self.checkpoint(note);
+    }
+
+    /// Repeats each 2xx that is due; one that was never acknowledged ends the call (section 13.3.1.4).
+    pub(in crate::call) fn repeat_unacknowledged(&mut self, now: Now) {
+        let ids: Vec<LegId> = self.leg_ids().collect();
+        for id in ids {
+            let Some(leg) = self.leg(id) else { continue };
+            let Some(wait) = &mut leg.unacknowledged else { continue };
+            if now.steady_ms >= wait.until_ms {
+                self.never_acknowledged(now, id);
+            } else if now.steady_ms >= wait.next_ms {
+                wait.back_off(now.steady_ms);
+                let (key, message) = (wait.key.clone(), wait.response.clone());
+                self.put(Output::Respond { key, message });
+            }
+        }
+    }
+
+    fn never_acknowledged(&mut self, now: Now, id: LegId) {
+        let Some(leg) = self.leg(id) else { return };
+        let is_first = leg.awaits_ack();
+        leg.unacknowledged = None;
+        if !is_first {
+            return;
+        }
+        if let Stage::Leaving { cause } = leg.stage {
+            self.bye(id, cause);
+            return self.over_when_done();
+        }
+        if self.may_have_given_up(now) && !self.is_charged() {
+            self.forget_answer();
+        }
+        self.finish(now, Cause::Unreachable);
+    }
+
+    /// It rang at a node that was lost: a caller who sends no ACK may have given up there.
+    fn may_have_given_up(&self, now: Now) -> bool {
+        let is_young = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
+        self.has_moved() && self.attempt.answer.is_some_and(is_young)
+    }
+
+    fn is_charged(&self) -> bool {
+        self.attempt.charge.is_some() || self.inbound.is_some()
+    }
+
+    /// Where money is at stake, his sound tells whether he had.
+    pub(in crate::call) fn forget_unheard_answer(&mut self, now: Now, quality: Quality) {
+        let is_unreached = self.attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Unreachable);
+        if is_unreached && self.is_charged() && quality.caller_packets == 0 && self.may_have_given_up(now) {
+            self.forget_answer();
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! What a carrier says of a call in the name of the network: nobody else is asked, and the caller hears it as it was said.
+
+use tandem_sip::build::ResponseBuilder;
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_state::{Cause, LegId};
+
+use crate::refusal;
+
+/// Such as 603 "Network Blocked", with its `Reason` (RFC 3326), 608 (RFC 8688), or 484, after which a phone waits for more digits.
+#[derive(Debug, Clone)]
+pub(in crate::call) struct Verdict {
+    status: u16,
+    phrase: String,
+    reason: Option<String>,
+}
+
+impl Verdict {
+    /// `None`: it is an answer like others.
+    pub(in crate::call) fn of(message: &Message) -> Option<Verdict> {
+        let status =
+            message.status().filter(|status| matches!(status, 410 | 484 | 600 | 603 | 604 | 607 | 608))?;
+        let reason = message.header(Header::Reason).map(str::to_owned);
+        Some(Verdict { status, phrase: message.reason().to_owned(), reason })
+    }
+
+    pub(in crate::call) fn cause(&self) -> Cause {
+        refusal::cause_of_status(self.status)
+    }
+
+    /// The same for the caller.
+    pub(in crate::call) fn passed_on(&self, invite: &Message, leg: LegId, product: &str) -> Option<Message> {
+        ResponseBuilder::with_reason(invite, self.status, &self.phrase, &leg.to_string())
+            .maybe(Header::Reason, self.reason.as_deref())
+            .header(Header::Server, product)
+            .build()
+            .ok()
+    }
+}

@@ -1,0 +1,341 @@
+//! The messages of a leg: everything that a call says is put together here.
+//!
+//! Whatever came from outside may refuse to be put into a message (too many headers, a target with a blank in it); what
+//! can't be built is `None`, and the call does without.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use tandem_sip::build::{RequestBuilder, ResponseBuilder, cancel_for};
+use tandem_sip::dialog::Dialog;
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::sdp::crypto;
+use tandem_sip::transport::Transport;
+use tandem_state::{CallEpoch, Cause, LegId};
+
+use super::prack::RELIABLE;
+use super::session_timer::{self, SESSION_MIN};
+use crate::call::leg::{Leg, Stage};
+use crate::call::setup::CSEQ_BLOCK;
+use crate::endpoint::dialog::DialogId;
+use crate::endpoint::transport::in_sip;
+use crate::refusal;
+
+/// What a call takes inside its dialogs.
+pub(crate) const ALLOW: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO, REFER";
+/// Extensions that a request of a call may require.
+/// What phones answer by themselves.
+const INTERCOM_ALERT: &str = "<http://localhost>;info=alert-autoanswer;delay=0";
+const INTERCOM_INFO: &str = "<sip:localhost>;answer-after=0";
+
+const EXTENSIONS: [&str; 2] = [RELIABLE, "timer"];
+
+/// What a request requires and calls have not.
+pub(crate) fn unknown_to_calls(request: &Message) -> Vec<&str> {
+    let is_known = |option: &&str| EXTENSIONS.iter().any(|known| known.eq_ignore_ascii_case(option));
+    request.values(Header::Require).filter(|option| !is_known(option)).collect()
+}
+
+/// Under which epoch a request of ours with this CSeq was made: each epoch has a block of numbers.
+pub fn epoch_of_cseq(number: u32) -> CallEpoch {
+    CallEpoch((number / CSEQ_BLOCK).into())
+}
+
+/// The CANCEL of an INVITE that still rings, with why (RFC 3326).
+pub(in crate::call) fn cancel(invite: &Message, cause: Cause) -> Option<Message> {
+    cancel_for(invite, Some(&reason(cause))).ok()
+}
+
+/// A `Reason` value.
+pub(in crate::call) fn reason(cause: Cause) -> String {
+    if cause == Cause::AnsweredElsewhere {
+        return "SIP;cause=200;text=\"Call completed elsewhere\"".into();
+    }
+    let text = match cause {
+        Cause::NoMedia => ";text=\"No media\"",
+        Cause::MaxDuration => ";text=\"Longest duration reached\"",
+        Cause::AdminHangup => ";text=\"Ended by an administrator\"",
+        Cause::NodeShutdown => ";text=\"The switch is stopping\"",
+        _ => "",
+    };
+    format!("Q.850;cause={}{text}", refusal::q850(cause))
+}
+
+/// The greatest number of the epoch of this one.
+pub(crate) fn last_cseq(number: u32) -> u32 {
+    number | (CSEQ_BLOCK - 1)
+}
+
+impl Leg {
+    /// Our Contact: this leg, at the node that the far end knows.
+    pub(in crate::call) fn contact(&self) -> String {
+        let (id, sent_by, transport) = (self.id, &self.sent_by, in_sip(self.flow.transport));
+        match transport {
+            Transport::Udp => format!("<sip:{id}@{sent_by}>"),
+            other => format!("<sip:{id}@{sent_by};transport={}>", other.uri_name()),
+        }
+    }
+
+    fn branch(&self, cseq: u32, suffix: &str) -> String {
+        DialogId::from(self.id).branch(cseq, suffix)
+    }
+
+    /// CSeq of the INVITE that opened this leg.
+    pub(in crate::call) fn first_cseq(&self) -> u32 {
+        self.opened_cseq
+    }
+
+    /// Begins a request in the dialog, with a proof where the far end wants one.
+    fn proved(&mut self, method: Method) -> RequestBuilder {
+        let proof = self.proof(&method);
+        let request = self.dialog.request(method);
+        match proof {
+            Some((header, value)) => request.header(header, &value),
+            None => request,
+        }
+    }
+
+    /// The INVITE that opens this leg.
+    pub(in crate::call) fn invite(
+        &mut self,
+        description: Option<&str>,
+        expires_s: u32,
+        product: &str,
+        max_forwards: u8,
+    ) -> Option<Message> {
+        let request = self.proved(Method::Invite);
+        self.opened_cseq = self.dialog.local_cseq;
+        let request = request
+            .via(in_sip(self.flow.transport).name(), &self.sent_by, &self.branch(self.opened_cseq, ""))
+            .max_forwards(max_forwards)
+            .header(Header::Contact, &self.contact())
+            .header(Header::Allow, ALLOW)
+            .header(Header::Expires, &expires_s.to_string())
+            .header(Header::UserAgent, product);
+        let session = self.session_offer();
+        // Some carriers want to be acknowledged, and refuse who can't.
+        let supported = if self.line.is_some() { "timer, 100rel" } else { "timer" };
+        let request = request
+            .maybe(Header::Replaces, self.replaces.as_deref())
+            .maybe(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
+            .maybe(Header::SessionExpires, session.as_deref())
+            .maybe(Header::Supported, session.as_ref().map(|_| supported));
+        // Each maker heeds one of the two.
+        let (alert, info) =
+            (self.is_intercom.then_some(INTERCOM_ALERT), self.is_intercom.then_some(INTERCOM_INFO));
+        let request = request.maybe(Header::AlertInfo, alert).maybe(Header::CallInfo, info);
+        let shown = self.line.as_deref().map(|line| &line.shown);
+        let asserted = shown.and_then(|shown| shown.asserted.as_deref());
+        let request = request
+            .maybe(Header::PAssertedIdentity, asserted)
+            .maybe(
+                Header::Privacy,
+                asserted.filter(|_| shown.is_some_and(|shown| shown.is_private)).map(|_| "id"),
+            )
+            .maybe(Header::Diversion, shown.and_then(|shown| shown.diversion.as_deref()))
+            .maybe(Header::HistoryInfo, shown.and_then(|shown| shown.history.as_deref()));
+        let more = self.line.iter().flat_map(|line| &line.headers);
+        let request = more.fold(request, |request, (name, value)| request.header(name.as_str(), value));
+        with_description(request, description).build().ok()
+    }
+
+    /// A request inside the dialog.
+    pub(in crate::call) fn request(
+        &mut self,
+        method: &Method,
+        body: Option<(&str, &str)>,
+        reason: Option<&str>,
+        product: &str,
+    ) -> Option<Message> {
+        let request = self.proved(method.clone());
+        let branch = self.branch(self.dialog.local_cseq, "");
+        let target_refresh = matches!(method, Method::Invite | Method::Update);
+        let contact = target_refresh.then(|| self.contact());
+        let session = self.session_offer().filter(|_| target_refresh && self.session.is_some());
+        let request = request
+            .via(in_sip(self.flow.transport).name(), &self.sent_by, &branch)
+            .maybe(Header::Contact, contact.as_deref())
+            .maybe(Header::Allow, target_refresh.then_some(ALLOW))
+            .maybe(Header::Reason, reason)
+            .maybe(Header::SessionExpires, session.as_deref())
+            .maybe(Header::Supported, session.as_ref().map(|_| "timer"))
+            .header(Header::UserAgent, product);
+        let request = match body {
+            Some((kind, text)) => request.body(kind, crypto::sealed(text).into_owned().into_bytes()),
+            None => request,
+        };
+        request.build().ok()
+    }
+
+    /// What has become of this far end's REFER with this CSeq, as a status line (RFC 3515 section 2.4.5).
+    pub(in crate::call) fn notify(
+        &mut self,
+        refer: u32,
+        status: &str,
+        is_last: bool,
+        product: &str,
+    ) -> Option<Message> {
+        let request = self.proved(Method::Notify);
+        let branch = self.branch(self.dialog.local_cseq, "");
+        let state = if is_last { "terminated;reason=noresource" } else { "active;expires=180" };
+        let request = request
+            .via(in_sip(self.flow.transport).name(), &self.sent_by, &branch)
+            .header(Header::Contact, &self.contact())
+            .header(Header::Event, &format!("refer;id={refer}"))
+            .header(Header::SubscriptionState, state)
+            .header(Header::UserAgent, product);
+        let body = format!("SIP/2.0 {status}\r\n").into_bytes();
+        request.body("message/sipfrag;version=2.0", body).build().ok()
+    }
+
+    /// Acknowledges a provisional response (RFC 3262).
+    pub(in crate::call) fn prack(&mut self, acknowledges: &str, product: &str) -> Option<Message> {
+        let request = self.proved(Method::Prack);
+        let branch = self.branch(self.dialog.local_cseq, "");
+        let request = request.via(in_sip(self.flow.transport).name(), &self.sent_by, &branch);
+        request.header(Header::RAck, acknowledges).header(Header::UserAgent, product).build().ok()
+    }
+
+    /// The ACK to a 2xx: a transaction of its own.
+    pub(in crate::call) fn ack(
+        &self,
+        cseq: u32,
+        description: Option<&str>,
+        product: &str,
+    ) -> Option<Message> {
+        let request = self
+            .dialog
+            .ack(cseq)
+            .via(in_sip(self.flow.transport).name(), &self.sent_by, &self.branch(cseq, "a"))
+            .header(Header::UserAgent, product);
+        with_description(request, description).build().ok()
+    }
+
+    /// ACK and BYE of a dialog that a fork of our INVITE made (RFC 3261 section 13.2.2.4); `nth` keeps branches apart.
+    pub(in crate::call) fn leave_fork(
+        &mut self,
+        invite: &Message,
+        sent_by: &str,
+        answer: &Message,
+        nth: usize,
+        cause: Cause,
+        product: &str,
+    ) -> Option<(Message, Message)> {
+        let mut dialog = Dialog::uac(invite, answer).ok()?;
+        let cseq = invite.cseq().number;
+        // Above all that was said by this Call-ID.
+        dialog.local_cseq = self.dialog.local_cseq;
+        self.dialog.local_cseq += 1;
+        let via = |request: RequestBuilder, name: &str| {
+            let branch = self.branch(cseq, &format!("{name}{nth}"));
+            request
+                .via(in_sip(self.flow.transport).name(), sent_by, &branch)
+                .header(Header::UserAgent, product)
+        };
+        let ack = via(dialog.ack(cseq), "k").build().ok()?;
+        let bye =
+            via(dialog.request(Method::Bye), "z").header(Header::Reason, &reason(cause)).build().ok()?;
+        Some((ack, bye))
+    }
+
+    /// A response on this leg.
+    pub(in crate::call) fn response(
+        &self,
+        request: &Message,
+        status: u16,
+        retry_after_s: Option<u32>,
+        description: Option<&str>,
+        product: &str,
+    ) -> Option<Message> {
+        let dialog_forming = *request.method() == Method::Invite && (101..300).contains(&status);
+        let contact = (dialog_forming || *request.method() == Method::Update).then(|| self.contact());
+        let retry_after = retry_after_s.map(|seconds| seconds.to_string());
+        let allow = dialog_forming || matches!(status, 405 | 501) || *request.method() == Method::Options;
+        let required = (status == 420).then(|| unknown_to_calls(request).join(", "));
+        let is_session =
+            matches!(request.method(), Method::Invite | Method::Update) && (200..300).contains(&status);
+        let session = session_timer::answer(request).filter(|_| is_session);
+        let rseq = self.rseq(request, status);
+        let response = ResponseBuilder::to(request, status, &self.id.to_string())
+            .maybe(Header::Contact, contact.as_deref())
+            .maybe(Header::Allow, allow.then_some(ALLOW))
+            .maybe(Header::RetryAfter, retry_after.as_deref())
+            .maybe(Header::Unsupported, required.as_deref())
+            .maybe(Header::RSeq, rseq.as_deref())
+            .maybe(Header::Require, rseq.as_ref().map(|_| RELIABLE))
+            .maybe(Header::MinSe, (status == 422).then(|| SESSION_MIN.to_string()).as_deref())
+            .maybe(Header::SessionExpires, session.as_ref().map(|(value, _)| value.as_str()))
+            .maybe(Header::Require, session.as_ref().filter(|(_, is_theirs)| *is_theirs).map(|_| "timer"))
+            .header(Header::Server, product);
+        let response = match description {
+            Some(text) => response.body("application/sdp", crypto::sealed(text).into_owned().into_bytes()),
+            None => response,
+        };
+        response.build().ok()
+    }
+
+    /// Takes the dialog from the 2xx to our INVITE; one without a Contact leaves the target as it was.
+    pub(in crate::call) fn confirm(&mut self, message: &Message) {
+        let invite = match &self.stage {
+            Stage::Inviting { invite, .. } => Some(invite.clone()),
+            _ => self.opened.clone(),
+        };
+        if let Some(dialog) = invite.and_then(|invite| Dialog::uac(&invite, message).ok()) {
+            self.dialog =
+                Dialog { local_cseq: self.dialog.local_cseq, remote_cseq: self.dialog.remote_cseq, ..dialog };
+        } else if let Some(to) = message.header(Header::To) {
+            self.dialog.remote = to.to_owned();
+        }
+        self.stage = Stage::Confirmed;
+    }
+
+    /// A target refresh (RFC 3261 section 12.2).
+    pub(in crate::call) fn refresh_target(&mut self, message: &Message) {
+        self.dialog.refresh_target(message);
+    }
+
+    /// Whether a request is one of this dialog (RFC 3261 section 12.2.2): our tag named the leg, Call-ID and the far
+    /// end's tag must fit too. The far end's tag is not known before it has answered.
+    pub(in crate::call) fn holds(&self, message: &Message) -> bool {
+        let known = self.dialog.remote_tag();
+        message.call_id() == self.dialog.call_id && (known.is_empty() || message.from().tag() == Some(known))
+    }
+
+    /// False for a request out of order.
+    pub(in crate::call) fn accept_cseq(&mut self, message: &Message) -> bool {
+        let target = self.dialog.remote_target.clone();
+        let in_order = self.dialog.receive(message).is_ok();
+        // The target moves when the request is taken, not when it is refused.
+        self.dialog.remote_target = target;
+        in_order
+    }
+}
+
+fn with_description(request: RequestBuilder, description: Option<&str>) -> RequestBuilder {
+    match description {
+        Some(text) => request.body("application/sdp", crypto::sealed(text).into_owned().into_bytes()),
+        None => request,
+    }
+}
+
+/// `"Name" <uri>` with our tag.
+pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> String {
+    let display: Cow<'_, str> = match name {
+        "" => Cow::Borrowed(""),
+        name => Cow::Owned(format!("\"{}\" ", tandem_sip::name_addr::quote_display(name))),
+    };
+    match tag {
+        Some(tag) => format!("{display}<{uri}>;tag={tag}"),
+        None => format!("{display}<{uri}>"),
+    }
+}
+
+/// The description in a message, if it has one.
+pub(in crate::call) fn description(message: &Message) -> Option<Arc<str>> {
+    if !message.has_body_of("application/sdp") {
+        return None;
+    }
+    message.body_text().map(|text| Arc::from(crypto::opened(text)))
+}

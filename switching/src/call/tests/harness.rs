@@ -1,0 +1,533 @@
+//! Drives a call by lines of text, with the phones around it, and writes down what it puts out.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use tandem_media::plan::{EndId, MediaPlan, NodePlan};
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::transaction::ServerKey;
+use tandem_state::config::Callflow;
+use tandem_state::{
+    CallDirection, CallEpoch, CallId, Cause, ClusterTime, Flow, InteractionId, LegId, NodeEpoch, NodeId,
+    Party, Quality, Refusal, Reply, TenantId, Transport,
+};
+
+use super::phone::{Phone, Words};
+use super::record::{Record, keep};
+use super::show;
+use super::trunks::{line, paid_line};
+use crate::call::{Call, Chore, Input, Output, Place, Proposal, Settings, Setup, SetupTarget, Way};
+use crate::endpoint::dialog::DialogId;
+use crate::features::linked_calls;
+use crate::machine::{Machine, Now};
+use crate::routing::Target;
+
+/// The leg whose request this is, or answers.
+fn leg_of(message: &Message) -> Option<LegId> {
+    DialogId::of_branch(message.via_top().branch?).map(LegId::from)
+}
+
+/// A call under test with its surroundings.
+pub(super) struct Bench {
+    pub(super) call: Option<Call>,
+    pub(super) phones: Vec<Phone>,
+    pub(super) keys: BTreeMap<ServerKey, String>,
+    pub(super) now_ms: u64,
+    pub(super) over: bool,
+    pub(super) whole: bool,
+    /// What was put out and is not shown yet.
+    pub(super) outputs: Vec<Output>,
+    /// Proposals without an outcome, in order.
+    pub(super) proposed: Vec<Proposal>,
+    pub(super) closing: bool,
+    /// What the log has of the call.
+    pub(super) record: Option<Record>,
+    /// The rules by which calls move are in force.
+    pub(super) keeps_invite: bool,
+    /// Names of phones by legs that a lost node rang.
+    pub(super) former: BTreeMap<LegId, String>,
+    pub(super) settings: Settings,
+    pub(super) transport: Transport,
+    /// Who is called is behind another call of this switch.
+    is_joined: bool,
+    /// What is played.
+    pub(super) clip: u32,
+    /// How often a callflow has rung.
+    pub(super) rung: u128,
+    /// The last question to a server.
+    pub(super) asked: u32,
+    /// How many ends were opened for lines beside the sound.
+    ends: u16,
+}
+
+impl Bench {
+    pub(super) fn new() -> Self {
+        Bench {
+            call: None,
+            phones: Vec::new(),
+            keys: BTreeMap::new(),
+            now_ms: 0,
+            over: false,
+            whole: false,
+            outputs: Vec::new(),
+            proposed: Vec::new(),
+            closing: false,
+            record: None,
+            keeps_invite: false,
+            former: BTreeMap::new(),
+            settings: Settings { product: "Tandem".into(), ..Settings::default() },
+            transport: Transport::Udp,
+            is_joined: false,
+            clip: 0,
+            rung: 0,
+            asked: 0,
+            ends: 0,
+        }
+    }
+
+    pub(super) fn now(&self) -> Now {
+        Now { steady_ms: self.now_ms, cluster: ClusterTime(self.now_ms), stalled_ms: 0 }
+    }
+
+    /// Carries out one line of a transcript: `TIME what...`; timers that are due before it run first.
+    pub(super) fn line(&mut self, line: &str) -> Vec<String> {
+        let mut words = line.split_whitespace();
+        let at: u64 = words.next().unwrap().parse().expect("a line begins with its time");
+        let words: Vec<&str> = words.collect();
+        let mut shown = self.run_timers(at);
+        self.now_ms = at;
+        self.act(&words, line);
+        shown.extend(self.show_outputs());
+        shown
+    }
+
+    pub(super) fn act(&mut self, words: &[&str], line: &str) {
+        match words {
+            ["start", rest @ ..] => self.start(&owned(rest)),
+            ["wait"] => {}
+            ["log", what, outcome] => self.log(what, outcome),
+            ["found", rest @ ..] => self.found(rest),
+            [name, "takes", "the", "call", rest @ ..] => self.takes(name, &owned(rest)),
+            ["pressed", digit] => self.pressed("101", digit),
+            ["pressed", digit, "by", name] => self.pressed(name, digit),
+            ["server", "says", outcome, values @ ..] => self.server_says(outcome, values),
+            ["mailbox", ids @ ..] => {
+                self.input(Input::Mailbox(ids.iter().map(|id| (*id).to_owned()).collect()));
+            }
+            ["fax", "agreed"] => self.input(Input::FaxAgreed),
+            ["fax", "fails"] => self.input(Input::Told(tandem_callflow::Event::Faxed(false))),
+            ["played"] => self.input(Input::Played(self.clip)),
+            ["media", "silent"] => self.input(Input::MediaSilent { since_ms: 0 }),
+            ["end", end, "unheard"] => self.input(Input::Unheard(EndId(end.parse().unwrap()))),
+            ["end", end, "silent", "for", ms] => {
+                let (end, since_ms) = (EndId(end.parse().unwrap()), ms.parse().unwrap());
+                self.input(Input::EndSilent { end, since_ms });
+            }
+            ["media", "figures"] => self.input(Input::MediaFigures(Quality::default())),
+            ["media", "figures", "with", "sound"] => {
+                self.input(Input::MediaFigures(Quality { caller_packets: 50, ..Quality::default() }))
+            }
+            ["lost"] => self.input(Input::Lost),
+            ["leased", "anew"] => self.input(Input::Leased { epoch: NodeEpoch(2) }),
+            ["caller", "gone"] => self.input(Input::CallerGone),
+            ["move"] => self.input(Input::Move { to: NodeId(2) }),
+            ["moved", how] => self.moved(*how == "proven"),
+            [name, "is", "back"] => self.is_back(name),
+            [name, "loses", "its", "flow"] => self.loses_flow(name),
+            ["hangup", cause] => self.input(Input::HangUp(cause_of(cause))),
+            [name, "silent", method, rest @ ..] => self.silent(name, method, &owned(rest)),
+            [name, ">", what, rest @ ..] => self.phone_says(name, what, &owned(rest)),
+            _ => panic!("no such line: {line}"),
+        }
+    }
+
+    /// `start summons`: the switch calls itself, because it is somebody's turn in a queue. `start flow` calls [`FLOW`]; `start targets=102a,102b` calls phones (`beside=103a,104a` are some that are not called), with `joined` (they are behind another call of this switch), `carrier` (they are outside, and with `paid` that costs something, with `channels` the log counts them; further flows are those of a second trunk), `sdp`, `whole` (all headers are shown), `tcp`, `ring=MS` and `talk=MS`; `help` if an emergency number is dialled, and `alone` if that is so without a quorum.
+    pub(super) fn start(&mut self, words: &Words) {
+        assert!(self.try_start(words), "the INVITE makes a dialog");
+    }
+
+    /// False when the INVITE makes no call.
+    pub(super) fn try_start(&mut self, words: &Words) -> bool {
+        self.whole = words.has("whole");
+        self.keeps_invite = words.has("moves");
+        let names: Vec<&str> = words.value("targets").unwrap_or("102a").split(',').collect();
+        self.phones = vec![Phone::new("101", LegId(0xa), 1, true)];
+        for (name, number) in names.iter().filter(|n| !n.is_empty()).zip(2..) {
+            self.phones.push(Phone::new(name, LegId(0xb0 + u128::from(number) - 2), number, false));
+        }
+        if words.has("alone") {
+            let alone = |leg: LegId| DialogId(leg.0 << 64).alone().into();
+            self.phones.iter_mut().for_each(|phone| phone.leg = alone(phone.leg));
+        }
+        let Some(invite) = self.phones[0].try_request("INVITE", words) else { return false };
+        let key = ServerKey::of(&invite);
+        self.keys.insert(key.clone(), "101".into());
+        let ms = |name: &str, usual: u64| words.value(name).map_or(usual, |ms| ms.parse().unwrap());
+        self.settings.ring_ms = ms("ring", 60_000);
+        self.settings.talk_max_ms = ms("talk", self.settings.talk_max_ms);
+        if words.has("tcp") {
+            self.transport = Transport::Tcp;
+        }
+        self.is_joined = words.has("joined");
+        let flows = words.value("flows").map_or(1, |count| count.parse().unwrap());
+        let is_outside = words.has("carrier");
+        let unsayable = words.value("unsayable").map(|nth| nth.parse().unwrap());
+        let count = (names.len() + 1) * crate::call::lines_beside(&invite);
+        let mut setup = self.setup(invite, key, flows);
+        setup.spare = self.more_ends(count);
+        setup.is_help = words.has("help");
+        if ["flow", "mailbox", "parked"].iter().any(|kind| words.has(kind)) {
+            let parked = words.has("parked").then(|| Place::parked("*51", "102"));
+            let place = if words.has("flow") { first() } else { parked.unwrap_or_else(Place::mailbox) };
+            (setup.place, setup.targets) = (place, Vec::new());
+            setup.to = Party { number: "600".into(), name: "reception".into() };
+        }
+        if words.has("summons") {
+            (setup.place, setup.targets) = (Place::appointment("early", "102"), Vec::new());
+            setup.summons = Place::called_back("support", "", 0);
+        }
+        for (next, nth) in setup.targets.iter_mut().flat_map(|one| one.target.next.iter_mut().zip(2u16..)) {
+            if Some(nth) == unsayable {
+                next.path = vec!["<sip:edge.example;lr>\r\nX: 1".into()];
+            }
+        }
+        for target in setup.targets.iter_mut().filter(|_| is_outside) {
+            target.target.line = Some(if words.has("paid") { paid_line() } else { line("first") });
+            target.target.is_counted = words.has("channels");
+            for next in &mut target.target.next {
+                (next.line, next.is_counted) = (Some(line("second")), words.has("channels"));
+            }
+        }
+        let beside = words.value("beside").into_iter().flat_map(|names| names.split(','));
+        for (name, nth) in beside.zip(0_u8..) {
+            self.phones.push(Phone::new(name, LegId(0xc0 + u128::from(nth)), 9 + nth, false));
+        }
+        self.call = Call::new(self.now(), setup).ok();
+        self.collect();
+        self.call.is_some()
+    }
+
+    pub(super) fn setup(&self, invite: Message, key: ServerKey, flows: u16) -> Setup {
+        let party = |number: &str, name: &str| Party { number: number.into(), name: name.into() };
+        let targets = self.phones.iter().skip(1).zip(1u16..);
+        let target = |(phone, index): (&Phone, u16)| SetupTarget {
+            leg: phone.leg,
+            end: EndId(index.into()),
+            media: ([198, 51, 100, 1], 40_000 + 2 * index).into(),
+            target: Target {
+                next: self.next_flows(phone, flows),
+                ..Target::by(self.flow(phone), "198.51.100.1:5060".into(), phone.contact())
+            },
+        };
+        Setup {
+            id: CallId(1),
+            interaction: InteractionId(1),
+            tenant: TenantId(1),
+            domain: "acme.example".into(),
+            node: NodeId(1),
+            node_epoch: NodeEpoch(1),
+            direction: CallDirection::Internal,
+            from: party("101", "Ann"),
+            to: party("102", "Bob"),
+            invite,
+            key,
+            flow: self.flow(&self.phones[0]),
+            line: None,
+            sent_by: "198.51.100.1:5060".into(),
+            leg: self.phones[0].leg,
+            media: ([198, 51, 100, 1], 40_000).into(),
+            targets: targets.map(target).collect(),
+            spare: Vec::new(),
+            place: None,
+            settings: self.settings.clone(),
+            is_help: false,
+            keeps_invite: self.keeps_invite,
+            summons: None,
+        }
+    }
+
+    pub(super) fn input(&mut self, input: Input) {
+        let now = self.now();
+        let Some(call) = &mut self.call else { return };
+        call.handle_input(now, input);
+        self.collect();
+    }
+
+    pub(super) fn log(&mut self, what: &str, outcome: &str) {
+        let what = match what {
+            "create" => Proposal::Create,
+            "note" => Proposal::Note,
+            "shape" => Proposal::Shape,
+            "answer" => Proposal::Answer,
+            "exchange" => Proposal::Exchange,
+            "move" => Proposal::Move,
+            "pay" => Proposal::Pay,
+            "stretch" => Proposal::Stretch,
+            "end" => Proposal::End,
+            other => panic!("no such proposal: {other}"),
+        };
+        let outcome = match outcome {
+            "ok" => Some(Ok(Reply::Done)),
+            "unknown" => None,
+            "limit" => Some(Err(Refusal::LimitReached { name: "calls".into(), limit: 1 })),
+            "broke" => Some(Err(Refusal::NoCredit)),
+            "full-first" => Some(Err(Refusal::TrunkFull("first".into()))),
+            "full-second" => Some(Err(Refusal::TrunkFull("second".into()))),
+            "nocall" => Some(Err(Refusal::NoCall)),
+            "exists" => Some(Err(Refusal::Exists("call 1".into()))),
+            "lapsed" => Some(Err(Refusal::StaleNodeEpoch { current: NodeEpoch(2) })),
+            "fenced" => Some(Err(Refusal::NoLease { epoch: NodeEpoch(2) })),
+            "stale" => Some(Err(Refusal::StaleCallEpoch { owner: NodeId(2), epoch: CallEpoch(2) })),
+            other => panic!("no such outcome: {other}"),
+        };
+        self.proposed.retain(|proposal| *proposal != what);
+        self.input(Input::Proposed { what, outcome });
+    }
+
+    pub(super) fn phone_at(&self, name: &str) -> usize {
+        self.phones.iter().position(|phone| phone.name == name).expect("a phone of this call")
+    }
+
+    /// A request of the switch to this phone stays without a final response.
+    pub(super) fn silent(&mut self, name: &str, method: &str, words: &Words) {
+        let phone = &self.phones[self.phone_at(name)];
+        let cseq = words.value("cseq").map_or(0, |cseq| cseq.parse().unwrap());
+        let cseq =
+            if cseq == 0 { phone.response(200, &of(method)).map_or(0, |m| m.cseq().number) } else { cseq };
+        let leg = phone.leg;
+        self.input(Input::Unanswered { leg, method: Method::parse(method), cseq });
+    }
+
+    pub(super) fn phone_says(&mut self, name: &str, what: &str, words: &Words) {
+        let at = self.phone_at(name);
+        if let Ok(status) = what.parse() {
+            let leg = self.phones[at].leg;
+            let message = self.phones[at].response(status, words).expect("a response that is one");
+            return self.input(Input::Response { leg, message });
+        }
+        assert!(self.try_phone_says(name, what, words), "a request that is one");
+    }
+
+    /// A request of a phone; false when it is none.
+    pub(super) fn try_phone_says(&mut self, name: &str, method: &str, words: &Words) -> bool {
+        let at = self.phone_at(name);
+        let leg = self.phones[at].leg;
+        if method == "CANCEL" {
+            self.input(Input::Cancelled);
+            return true;
+        }
+        let Some(message) = self.phones[at].try_request(method, words) else { return false };
+        if method == "ACK" && !words.has("transaction") {
+            self.input(Input::Acknowledged { leg, message });
+            return true;
+        }
+        let (key, flow) = (ServerKey::of(&message), self.flow(&self.phones[at]));
+        self.knows_key(&key, name);
+        self.input(Input::Request { leg, key, message, flow });
+        true
+    }
+
+    pub(super) fn request_of(&mut self, name: &str, method: &str, words: &Words) -> Message {
+        let at = self.phone_at(name);
+        self.phones[at].try_request(method, words).expect("a request that is one")
+    }
+
+    pub(super) fn knows_key(&mut self, key: &ServerKey, name: &str) {
+        self.keys.insert(key.clone(), name.to_owned());
+    }
+
+    pub(super) fn flow(&self, phone: &Phone) -> Flow {
+        let local = "198.51.100.1:5060".parse().unwrap();
+        let is_joined = self.is_joined && phone.name != "101";
+        Flow {
+            node: NodeId(1),
+            transport: self.transport,
+            local,
+            remote: if is_joined { local } else { phone.address().parse().unwrap() },
+            connection: u64::from(self.transport != Transport::Udp),
+        }
+    }
+
+    /// Further flows of a phone, by other nodes.
+    fn next_flows(&self, phone: &Phone, flows: u16) -> Vec<Target> {
+        let next = (2..=flows).map(|nth| {
+            let flow = Flow { node: NodeId(nth.into()), ..self.flow(phone) };
+            let path = vec![format!("<sip:edge{nth}.example;lr>")];
+            Target { path, ..Target::by(flow, format!("198.51.100.{nth}:5060"), phone.contact()) }
+        });
+        next.collect()
+    }
+
+    // ---- outputs ----
+
+    /// Takes the outputs, and lets the phones hear them.
+    pub(super) fn collect(&mut self) {
+        let mut wanted = 0;
+        let Some(call) = &mut self.call else { return };
+        while let Some(output) = call.poll_output() {
+            match &output {
+                Output::Respond { key, message } => {
+                    let name = self.keys.get(key).expect("only what was asked is answered");
+                    self.phones.iter_mut().filter(|p| p.name == *name).for_each(|p| p.hears(message));
+                }
+                Output::Request { message, .. } | Output::Do(Chore::Send { message, .. }) => {
+                    let leg = leg_of(message).expect("branches name their leg");
+                    let name = self.former.get(&leg).cloned().unwrap_or_default();
+                    let of_leg = |p: &&mut Phone| p.leg == leg || p.name == name;
+                    self.phones.iter_mut().filter(of_leg).for_each(|p| p.hears(message));
+                }
+                Output::Do(Chore::Propose { what, command }) => {
+                    self.proposed.push(*what);
+                    keep(&mut self.record, command);
+                }
+                Output::Do(Chore::CloseMedia) => self.closing = true,
+                Output::Adopt { invite, .. } => drop(self.keys.insert(ServerKey::of(invite), "101".into())),
+                Output::Do(Chore::SetMedia(plan)) => self.clip = clip_of(plan).unwrap_or(self.clip),
+                Output::Do(Chore::Question { number, .. }) => self.asked = *number,
+                Output::Do(Chore::OpenEnds(count)) => wanted = *count,
+                Output::Do(_) | Output::Abandon | Output::PassOn { .. } | Output::Listen(_) => {}
+            }
+            self.outputs.push(output);
+        }
+        if wanted > 0 {
+            let ends = self.more_ends(wanted);
+            self.input(Input::Ends(ends));
+        }
+    }
+
+    /// Ends from 20 on, at ports from 41000 on.
+    pub(super) fn more_ends(&mut self, count: usize) -> Vec<(EndId, SocketAddr)> {
+        let first = self.ends;
+        self.ends += u16::try_from(count).unwrap();
+        (first..self.ends)
+            .map(|nth| (EndId(20 + u32::from(nth)), ([198, 51, 100, 1], 41_000 + 2 * nth).into()))
+            .collect()
+    }
+
+    fn show_outputs(&mut self) -> Vec<String> {
+        let mut shown: Vec<String> = Vec::new();
+        for output in std::mem::take(&mut self.outputs) {
+            shown.extend(self.show(&output));
+        }
+        if !self.over && self.call.as_ref().is_some_and(Machine::is_finished) {
+            self.over = true;
+            shown.push("over".into());
+        }
+        let named = |line: String| {
+            self.phones.iter().fold(line, |l, p| l.replace(&p.leg.to_string(), &format!("<{}>", p.name)))
+        };
+        shown.into_iter().map(named).collect()
+    }
+
+    fn show(&self, output: &Output) -> Vec<String> {
+        let sent = |name: &str, arrow: &str, message: &Message| {
+            let mut lines = show::message(message, self.whole);
+            lines[0] = format!("{name} {arrow} {}", lines[0]);
+            lines
+        };
+        match output {
+            Output::Respond { key, message } => sent(&self.keys[key], "<", message),
+            Output::Request { message, .. } => sent(&self.name_of(message), "<", message),
+            Output::Do(Chore::Send { message, .. }) => sent(&self.name_of(message), "<", message),
+            Output::Do(chore) => vec![show::chore(chore)],
+            Output::Adopt { .. } => vec!["adopt the INVITE".into()],
+            Output::Abandon => vec!["abandon".into()],
+            Output::PassOn { requests } => requests
+                .iter()
+                .map(|(_, message, _)| format!("pass on {}", message.method().as_str()))
+                .collect(),
+            Output::Listen(leg) => vec![format!("listen {leg}")],
+        }
+    }
+
+    pub(super) fn name_of(&self, message: &Message) -> String {
+        let leg = leg_of(message).unwrap();
+        let former = self.former.get(&leg).cloned();
+        former.or_else(|| self.phones.iter().find(|p| p.leg == leg).map(|p| p.name.clone())).unwrap()
+    }
+
+    // ---- time ----
+
+    /// Lets everything happen that is due before `at`.
+    pub(super) fn run_timers(&mut self, at: u64) -> Vec<String> {
+        let mut shown = Vec::new();
+        while let Some(due) = self.call.as_ref().and_then(Machine::poll_timeout).filter(|due| *due < at) {
+            self.now_ms = due.max(self.now_ms);
+            self.timeout();
+            let outputs = self.show_outputs();
+            if !outputs.is_empty() {
+                shown.push(format!("at {}", self.now_ms));
+                shown.extend(outputs);
+            }
+        }
+        shown
+    }
+
+    pub(super) fn timeout(&mut self) {
+        let now = self.now();
+        if let Some(call) = &mut self.call {
+            call.handle_timeout(now);
+        }
+        self.collect();
+    }
+}
+
+/// What `start flow` calls. Transcripts begin on a Thursday, at 1 in the morning by the tenant's clock.
+const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
+    "greet": {"menu": {"prompt": "welcome", "tries": 2}, "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number", "6": "find", "7": "turns", "8": "slowly", "0": "fax", "timeout": "desk"}},
+    "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
+    "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]}, "then": {"passed": "read", "failed": "bye"}},
+    "read": {"say": {"text": "the-answer-is {mark:number}"}, "then": {"done": "bye"}},
+    "find": {"follow": {"to": ["+447700900123", "103"], "ring": "20s"}, "then": {"no_answer": "bye"}},
+    "turns": {"dial": {"to": ["102", "103"], "ring": "5s", "in_turn": true}, "then": {"no_answer": "bye"}},
+    "slowly": {"dial": {"to": ["102", "103"], "ring": "20s", "delay": "5s"}, "then": {"no_answer": "bye"}},
+    "desk": {"dial": {"to": ["102", "103"], "ring": "20s"}, "then": {"busy": "greet", "no_answer": "bye"}},
+    "hours": {"schedule": {"open": ["Thu 01:00-01:01"]}, "then": {"open": "desk", "closed": "bye"}},
+    "fax": {"fax": {"of": "102"}, "then": {"failed": "bye"}},
+    "box": {"voicemail": {"of": "102"}},
+    "bye": {"play": {"prompt": "goodbye"}}}}"#;
+
+fn flow() -> Arc<Callflow> {
+    Arc::new(serde_json::from_str(FLOW).unwrap())
+}
+
+pub(super) fn first() -> Option<Place> {
+    Place::first(flow(), "Europe/London")
+}
+
+pub(super) fn recorded(call: &tandem_state::Call) -> Place {
+    Place::recorded(Some(flow()), "Europe/London", &call.program).unwrap()
+}
+
+fn clip_of(plan: &MediaPlan) -> Option<u32> {
+    plan.nodes.iter().find_map(|node| match node {
+        NodePlan::Player { clip, .. } => clip.as_ref().map(|clip| clip.id),
+        _ => None,
+    })
+}
+
+pub(super) fn owned(words: &[&str]) -> Words {
+    Words(words.iter().map(|word| (*word).to_owned()).collect())
+}
+
+fn of(method: &str) -> Words {
+    Words(vec![format!("of={method}")])
+}
+
+pub(super) fn way(node: NodeId, old: &Flow) -> Way {
+    let sent_by = format!("198.51.100.{}:5060", node.0);
+    let local = sent_by.parse().unwrap();
+    let remote = if linked_calls::is_to_itself(old) { local } else { old.remote };
+    Way { flow: Flow { node, local, remote, ..old.clone() }, sent_by }
+}
+
+fn cause_of(name: &str) -> Cause {
+    match name {
+        "admin" => Cause::AdminHangup,
+        "shutdown" => Cause::NodeShutdown,
+        "normal" => Cause::NormalClearing,
+        other => panic!("no such cause: {other}"),
+    }
+}

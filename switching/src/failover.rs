@@ -1,0 +1,5 @@
+//! Call failover: which node may signal for a call, how a node takes a call over, and how it follows the Raft log.
+
+pub mod authority;
+pub mod follower;
+pub mod takeover;

@@ -1,0 +1,207 @@
+//! What somebody changes at his phone, by a code, for his own extension.
+
+use tandem_callflow::{Forwarded, Setting};
+use tandem_state::config::{ANONYMOUS, Appointment, ConfigChange, Extension, Forward, Number, VOICEMAIL};
+use tandem_state::{Absence, Command, State, TenantId};
+
+use crate::context::Known;
+use crate::features::scheduled_call;
+use crate::routing;
+use crate::routing::feature_codes::{self, Code};
+
+/// How the log hears of it, and the shipped prompt that tells him what it is now. `None`: it is not his to change.
+pub fn set(
+    known: &Known<'_>,
+    tenant: TenantId,
+    number: &str,
+    setting: &Setting,
+) -> Option<(&'static str, Command)> {
+    let state = known.view;
+    match setting {
+        Setting::Pause => attend(state, tenant, number, Absence::Paused(String::new())),
+        Setting::LogIn => attend(state, tenant, number, Absence::Away),
+        Setting::DoNotDisturb => {
+            let known = state.extension(tenant, number)?;
+            let do_not_disturb = !known.do_not_disturb;
+            Some((
+                switched(do_not_disturb),
+                put(state, tenant, Extension { do_not_disturb, ..known.clone() })?,
+            ))
+        }
+        Setting::Anonymous => refuse(state, tenant, number, ANONYMOUS),
+        Setting::Refuse(caller) => refuse(state, tenant, number, caller),
+        Setting::SpeedDial { key, to } => {
+            let mut now = state.extension(tenant, number)?.clone();
+            now.speed_dials.insert(key.clone(), to.clone());
+            now.speed_dials.retain(|_, to| !to.is_empty());
+            Some((switched(!to.is_empty()), put(state, tenant, now)?))
+        }
+        Setting::CallWaiting => {
+            let known = state.extension(tenant, number)?;
+            let one_call = !known.one_call;
+            Some((switched(!one_call), put(state, tenant, Extension { one_call, ..known.clone() })?))
+        }
+        Setting::Sit(guest) => {
+            let known = state.extension(tenant, number)?;
+            // Whoever sits down at his own phone has only got rid of a guest.
+            let guest = if guest == number { String::new() } else { guest.clone() };
+            Some((switched(!guest.is_empty()), put(state, tenant, Extension { guest, ..known.clone() })?))
+        }
+        Setting::WakeUp(time) => wake_up(known, tenant, number, time),
+        Setting::Forward { to, .. } if !is_there(state, tenant, to) => None,
+        Setting::Forward { when, to } => {
+            let known = state.extension(tenant, number).filter(|known| {
+                // Nobody would be there to type the PIN; and a thief would go on calling by it when the block is lifted.
+                let may_call = !known.asks_pin && state.block_of(tenant, number).is_none();
+                may_call || routing::outside(state, tenant, to).is_none()
+            })?;
+            let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
+            destination(&mut forward, *when).clone_from(to);
+            let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
+            Some((switched(!to.is_empty()), put(state, tenant, Extension { forward, ..known.clone() })?))
+        }
+    }
+}
+
+/// Whether the lamp of a key with this code is lit at an extension's phones. `None`: the code has no lamp.
+pub(crate) fn is_lit(state: &State, tenant: TenantId, number: &str, code: &str) -> Option<bool> {
+    let own = state.extension(tenant, number)?;
+    let setting = match feature_codes::read(code)? {
+        Code::Set(setting) => setting,
+        Code::Sit(guest) => Setting::Sit(guest.to_owned()),
+        _ => return None,
+    };
+    let is = |now: &str, named: &str| !now.is_empty() && (named.is_empty() || now == named);
+    let absence =
+        || state.queues.agents.get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
+    Some(match setting {
+        Setting::Pause => matches!(absence(), Some(Absence::Paused(_))),
+        Setting::LogIn => absence() == Some(&Absence::Away),
+        Setting::DoNotDisturb => own.do_not_disturb,
+        Setting::Forward { when, to } => {
+            own.forward.clone().is_some_and(|mut all| is(destination(&mut all, when), &to))
+        }
+        Setting::Anonymous => own.refuses(ANONYMOUS),
+        Setting::Refuse(caller) => own.refuses(&caller),
+        Setting::CallWaiting => own.one_call,
+        Setting::WakeUp(_) => state.find::<Appointment>(tenant, &wake_up_id(number)).is_some(),
+        Setting::Sit(guest) => is(&own.guest, &guest),
+        Setting::SpeedDial { key, to } => own.speed_dials.get(&key).is_some_and(|now| is(now, &to)),
+    })
+}
+
+fn destination(forward: &mut Forward, when: Forwarded) -> &mut String {
+    match when {
+        Forwarded::Always => &mut forward.always,
+        Forwarded::Busy => &mut forward.busy,
+        Forwarded::NoAnswer => &mut forward.no_answer,
+        Forwarded::Unreachable => &mut forward.unreachable,
+    }
+}
+
+/// This caller is refused from now on, unless he was.
+fn refuse(state: &State, tenant: TenantId, number: &str, caller: &str) -> Option<(&'static str, Command)> {
+    let mut now = state.extension(tenant, number)?.clone();
+    let before = now.refuses.len();
+    now.refuses.retain(|refused| refused != caller);
+    let is_on = now.refuses.len() == before;
+    now.refuses.extend(is_on.then(|| caller.to_owned()));
+    Some((switched(is_on), put(state, tenant, now)?))
+}
+
+fn wake_up_id(number: &str) -> String {
+    format!("wake-up-{number}")
+}
+
+/// One at a time.
+fn wake_up(known: &Known<'_>, tenant: TenantId, number: &str, time: &str) -> Option<(&'static str, Command)> {
+    let (id, config) = (wake_up_id(number), known.view.tenant(tenant)?);
+    let (told, change) = if time.is_empty() {
+        known.view.find::<Appointment>(tenant, &id)?;
+        (switched(false), ConfigChange::remove::<Appointment>(config.name.clone(), id))
+    } else {
+        let at = scheduled_call::next(&config.timezone, known.now.cluster, time)?;
+        let one = Appointment { id, calls: number.to_owned(), at, ..Appointment::default() };
+        (switched(true), ConfigChange::put(config.name.clone(), one))
+    };
+    Some((told, Command::Configure { changes: vec![change] }))
+}
+
+/// Whether calls can be sent there: they would be lost otherwise.
+fn is_there(state: &State, tenant: TenantId, to: &str) -> bool {
+    let is_own = || state.extension(tenant, to).is_some() || state.find::<Number>(tenant, to).is_some();
+    let is_outside = || routing::outside(state, tenant, to).is_some() && !state.is_emergency(tenant, to);
+    to.is_empty() || to == VOICEMAIL || is_own() || is_outside()
+}
+
+fn switched(on: bool) -> &'static str {
+    if on { "switched-on" } else { "switched-off" }
+}
+
+fn put(state: &State, tenant: TenantId, extension: Extension) -> Option<Command> {
+    let tenant = state.tenant(tenant)?.name.clone();
+    Some(Command::Configure { changes: vec![ConfigChange::put(tenant, extension)] })
+}
+
+/// Whoever serves queues leaves them so, or comes back if he had.
+fn attend(state: &State, tenant: TenantId, number: &str, leaves: Absence) -> Option<(&'static str, Command)> {
+    if !state.is_agent(tenant, number) {
+        return None;
+    }
+    let known =
+        state.queues.agents.get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
+    let is_back = match (known, &leaves) {
+        (Some(known), leaves) => std::mem::discriminant(known) == std::mem::discriminant(leaves),
+        (None, _) => false,
+    };
+    // Who has gone home does not come back by a pause.
+    let leaves = if known == Some(&Absence::Away) && !is_back { Absence::Away } else { leaves };
+    let told = match (is_back, &leaves) {
+        (true, _) => "agent-on",
+        (false, Absence::Paused(_)) => "agent-paused",
+        (false, Absence::Away) => "agent-off",
+    };
+    let absence = (!is_back).then_some(leaves);
+    Some((told, Command::Attend { tenant, number: number.to_owned(), absence }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture;
+    use tandem_state::config::Forward;
+
+    #[test]
+    fn a_code_switches_on_and_off() {
+        let (mut state, node) = (fixture::state(), fixture::Node::default());
+        state.apply_version = 2;
+        let mut dial = |setting: Setting| {
+            let (told, command) = set(&node.known(&state, 1_000), TenantId(1), "101", &setting).unwrap();
+            fixture::apply(&mut state, 1_000, command);
+            let now = state.extension(TenantId(1), "101").unwrap();
+            (told, now.do_not_disturb, now.forward.as_deref().cloned())
+        };
+        assert_eq!(dial(Setting::DoNotDisturb), ("switched-on", true, None));
+        assert_eq!(dial(Setting::DoNotDisturb), ("switched-off", false, None));
+        let anonymous = [(); 2].map(|()| dial(Setting::Anonymous).0);
+        assert_eq!(anonymous, ["switched-on", "switched-off"]);
+        let waiting = [(); 2].map(|()| dial(Setting::CallWaiting).0);
+        assert_eq!(waiting, ["switched-off", "switched-on"], "at first a second call rings");
+        let forward = |to: &str| Setting::Forward { when: Forwarded::Busy, to: to.into() };
+        let there = Forward { busy: "102".into(), ..Forward::default() };
+        assert_eq!(dial(forward("102")), ("switched-on", false, Some(there)));
+        assert_eq!(dial(forward("")), ("switched-off", false, None));
+        let wake_up = |time: &str| Setting::WakeUp(time.to_owned());
+        assert_eq!(dial(wake_up("07:30")).0, "switched-on");
+        assert_eq!(dial(wake_up("")).0, "switched-off");
+        assert!(set(&node.known(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(), "there is none");
+        assert!(
+            set(&node.known(&state, 1_000), TenantId(1), "101", &forward("999")).is_none(),
+            "nobody is there"
+        );
+        assert!(
+            set(&node.known(&state, 1_000), TenantId(1), "101", &Setting::Pause).is_none(),
+            "he serves no queue"
+        );
+    }
+}

@@ -1,0 +1,6 @@
+//! NOTIFY and MESSAGE towards phones: BLF and presence, MWI, check-sync and instant messages.
+
+pub mod blf;
+pub mod check_sync;
+pub mod instant_message;
+pub mod mwi;

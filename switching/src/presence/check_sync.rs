@@ -1,0 +1,97 @@
+//! Desk phones that get their settings from here are told when these have changed, and fetch them (`Event: check-sync`, which all makers know).
+
+use imbl::ordmap::DiffItem;
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_state::config::{Device, Rows};
+use tandem_state::{Binding, BindingKey, TenantId};
+
+use crate::registrar::nat_keepalive;
+
+/// Stands in branches, where no question and no leg has it.
+const MARK: &str = "d";
+
+/// A phone that has to fetch its settings.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Outdated {
+    /// Whose it is.
+    pub tenant: TenantId,
+    /// The extension that it has registered for.
+    pub extension: String,
+    /// Its MAC address.
+    pub mac: String,
+}
+
+/// The phones whose settings are others now.
+pub fn changed(before: &Rows<Device>, now: &Rows<Device>) -> Vec<Outdated> {
+    let items = before.diff(now).filter_map(|item| {
+        let DiffItem::Update { old: ((tenant, mac), old), new: (_, new) } = item else { return None };
+        let is_same = (&old.secret, &old.extension, &old.keys) == (&new.secret, &new.extension, &new.keys);
+        let extension = old.extension.clone().filter(|_| !is_same)?;
+        Some(Outdated { tenant: *tenant, extension, mac: mac.clone() })
+    });
+    items.collect()
+}
+
+impl Outdated {
+    /// Whether this is the phone's own registration: makers put its address into the instance (RFC 5626 section 4.1), or into what it says
+    /// of itself.
+    pub fn has(&self, binding: &Binding) -> bool {
+        let plain = |text: &str| text.replace([':', '-'], "").to_ascii_lowercase();
+        let instance = match &binding.spec.key {
+            BindingKey::Instance(instance, _) => plain(instance),
+            BindingKey::Contact(_) => String::new(),
+        };
+        instance.contains(&self.mac) || plain(&binding.spec.user_agent).contains(&self.mac)
+    }
+}
+
+/// What it is told; `None` when its contact can't be put into a message.
+pub fn notice(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
+    nat_keepalive::request(Method::Notify, binding, sent_by, MARK, token)
+        .header(Header::Contact, &format!("<sip:{sent_by}>"))
+        .header(Header::Event, "check-sync;reboot=false")
+        .header(Header::SubscriptionState, "terminated;reason=noresource")
+        .header(Header::UserAgent, product)
+        .build()
+        .ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture;
+    use std::sync::Arc;
+    use tandem_state::config::Secret;
+    use tandem_state::{ClusterTime, NewBinding, Revision};
+
+    fn phone(secret: &str, fetched: u64) -> Rows<Device> {
+        let device = Device {
+            mac: "001565aabbcc".into(),
+            extension: Some("101".into()),
+            secret: Secret(secret.into()),
+            fetched: Some(ClusterTime(fetched)),
+            ..Device::default()
+        };
+        [((TenantId(1), device.mac.clone()), Arc::new(device))].into_iter().collect()
+    }
+
+    #[test]
+    fn a_phone_with_another_secret_is_told_and_one_that_has_fetched_is_not() {
+        let outdated = changed(&phone("one", 1), &phone("two", 1));
+        let [phone_of_101] = &outdated[..] else { panic!("{outdated:?}") };
+        assert_eq!(changed(&phone("one", 1), &phone("one", 2)), []);
+        assert_eq!(changed(&Rows::new(), &phone("one", 1)), []);
+        let binding = |instance: &str, user_agent: &str| {
+            let key = BindingKey::Instance(instance.into(), 0);
+            let spec = NewBinding { key, user_agent: user_agent.into(), ..fixture::binding() };
+            Binding { spec, revision: Revision(1), since: ClusterTime(1) }
+        };
+        assert!(phone_of_101.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565AABBCC>", "")));
+        assert!(phone_of_101.has(&binding("x", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc")));
+        assert!(!phone_of_101.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565aabbcd>", "Yealink")));
+        let notice = notice(&binding("x", ""), "sip.example:5060", "Tandem", 1).unwrap();
+        assert_eq!(notice.header(Header::Event), Some("check-sync;reboot=false"));
+    }
+}

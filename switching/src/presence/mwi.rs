@@ -1,0 +1,88 @@
+//! The message lamp of a phone (RFC 3842). It is told how many messages there are when that changes, and after each registration. Nobody
+//! has to subscribe for that, and a word that is lost is made good by the next one.
+
+use std::collections::BTreeSet;
+
+use imbl::ordmap::DiffItem;
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_state::config::{Kind, Message as VoiceMessage, Reference, Rows};
+use tandem_state::{Binding, State, TenantId};
+
+use crate::presence::blf::bodies;
+use crate::registrar::nat_keepalive;
+
+/// Stands in branches, where no question and no leg has it.
+const MARK: &str = "m";
+
+/// What the phone of a binding is told; `None` when its contact can't be put into a message.
+pub fn notice(state: &State, binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
+    let spec = &binding.spec;
+    let domain = &state.tenant(spec.tenant)?.domain;
+    let body = bodies::messages(state, spec.tenant, domain, &spec.number);
+    nat_keepalive::request(Method::Notify, binding, sent_by, MARK, token)
+        .header(Header::Contact, &format!("<sip:{sent_by}>"))
+        .header(Header::Event, "message-summary")
+        .header(Header::SubscriptionState, "terminated;reason=noresource")
+        .header(Header::UserAgent, product)
+        .body("application/simple-message-summary", body.into_bytes())
+        .build()
+        .ok()
+}
+
+/// Whether an extension has any message.
+pub fn is_needed(state: &State, tenant: TenantId, extension: &str) -> bool {
+    let own = Reference { kind: Kind::Extension, key: extension.to_owned() };
+    state.referring_to(tenant, &own).any(|by| by.kind == Kind::Message)
+}
+
+/// Whose messages are others now.
+pub fn changed(before: &Rows<VoiceMessage>, now: &Rows<VoiceMessage>) -> BTreeSet<(TenantId, String)> {
+    let whose = |((tenant, _), message): (&(TenantId, String), &std::sync::Arc<VoiceMessage>)| {
+        (*tenant, message.extension.clone())
+    };
+    let items = before.diff(now).map(|item| match item {
+        DiffItem::Add(row, message) | DiffItem::Remove(row, message) => whose((row, message)),
+        DiffItem::Update { new: (row, message), .. } => whose((row, message)),
+    });
+    items.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture;
+    use std::sync::Arc;
+    use tandem_state::config::Rows;
+    use tandem_state::{ClusterTime, Revision};
+
+    fn left(id: &str, extension: &str, heard: bool) -> Rows<VoiceMessage> {
+        let message =
+            VoiceMessage { id: id.into(), extension: extension.into(), heard, ..VoiceMessage::default() };
+        [((TenantId(1), id.to_owned()), Arc::new(message))].into_iter().collect()
+    }
+
+    #[test]
+    fn whoever_has_other_messages_now_is_told() {
+        let none = Rows::new();
+        let of = |number: &str| BTreeSet::from([(TenantId(1), number.to_owned())]);
+        assert_eq!(changed(&none, &left("1", "101", false)), of("101"));
+        assert_eq!(changed(&left("1", "101", false), &left("1", "101", true)), of("101"));
+        assert_eq!(changed(&left("1", "102", true), &none), of("102"));
+        assert_eq!(changed(&left("1", "102", true), &left("1", "102", true)), BTreeSet::new());
+    }
+
+    #[test]
+    fn a_phone_is_told_how_many_messages_there_are() {
+        let state = fixture::state();
+        let binding = Binding { spec: fixture::binding(), revision: Revision(1), since: ClusterTime(1) };
+        let notice = notice(&state, &binding, "sip.example:5060", "Tandem", 0xabc).unwrap();
+        assert_eq!(notice.header(Header::Event), Some("message-summary"));
+        let body = notice.body_text().unwrap();
+        assert!(
+            body.starts_with("Messages-Waiting: no\r\n") && body.ends_with("Voice-Message: 0/0\r\n"),
+            "{body}"
+        );
+    }
+}

@@ -1,0 +1,276 @@
+//! Who asks: from a request to a user of a tenant, or to what is answered instead.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use tandem_sip::digest::{Credentials, NonceKey, NonceState, StoredHa1, UsedNonces, Verdict};
+use tandem_sip::header::Header;
+use tandem_sip::message::{Contacts, Message};
+use tandem_sip::method::Method;
+use tandem_sip::uri::Uri;
+use tandem_state::config::{Auth, Device, Digests, Extension, Tenant, Token};
+use tandem_state::{NodeId, Party, RefusedFor, State, TenantId};
+
+use crate::endpoint::quirks;
+use crate::machine::Now;
+
+/// How long a nonce is good for.
+pub const NONCE_MS: u64 = 5 * 60_000;
+
+/// A user who has proved who they are.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct User {
+    /// Whose user.
+    pub tenant: TenantId,
+    /// The tenant's SIP domain.
+    pub domain: String,
+    /// The extension with its name.
+    pub party: Party,
+}
+
+/// What comes of a request's credentials.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Admission {
+    /// Known and proved.
+    Admitted(User),
+    /// Asked to prove itself (401).
+    Challenged {
+        /// For this realm.
+        realm: String,
+        /// Its proof was right but its nonce too old, or used before with this count.
+        stale: bool,
+    },
+    /// Turned away; the phone never hears which part was wrong.
+    Refused {
+        /// 403 mostly.
+        status: u16,
+        /// Label in `tandem_auth_failures_total{reason}`.
+        reason: &'static str,
+        /// What its support is told.
+        why: Option<RefusedFor>,
+    },
+}
+
+/// What a node needs to judge nonces.
+#[derive(Debug)]
+pub struct Nonces<'a> {
+    /// Any node's nonces are checked with it.
+    pub key: &'a NonceKey,
+    /// Those that were answered at this node.
+    pub used: &'a mut UsedNonces,
+    /// This node: whether a nonce of another one was used there is not known here.
+    pub node: NodeId,
+}
+
+/// Nonces whose uses are known at a time: a few times the phones that register at one node within [`NONCE_MS`].
+pub const USED_NONCES_MAX: usize = 400_000;
+
+/// The salt of a nonce that a node makes: it tells whose it is, and the rest is chance.
+pub fn salt(node: NodeId, chance: u64) -> u64 {
+    (node.0 << NODE_BITS) | (chance >> (64 - NODE_BITS))
+}
+
+/// Of a salt, so many bits are chance.
+const NODE_BITS: u32 = 48;
+
+/// Checks the digest credentials of a REGISTER or INVITE that came from this host.
+pub fn authenticate(
+    state: &State,
+    nonces: Nonces<'_>,
+    now: Now,
+    from: IpAddr,
+    request: &Message,
+) -> Admission {
+    let credentials = credentials(request);
+    let Some((tenant, config)) = tenant_of(state, request, credentials.as_ref()) else {
+        return refused(403, "unknown_domain", Some(RefusedFor::UnknownDomain));
+    };
+    let challenged = |stale| Admission::Challenged { realm: config.domain.clone(), stale };
+    let Some(credentials) = credentials else { return challenged(false) };
+    if !credentials.realm.eq_ignore_ascii_case(&config.domain) {
+        return challenged(false);
+    }
+    if !quirks::signs(credentials.uri, request.request_uri()) {
+        return refused(400, "wrong_uri", None);
+    }
+    let nonce = nonces.key.check((&config.domain, from), credentials.nonce, now.cluster.0, NONCE_MS);
+    if nonce == NonceState::Forged {
+        return challenged(true);
+    }
+    let (extension, secrets) = known_by(state, tenant, credentials.username);
+    match (prove(&credentials, request, secrets), extension) {
+        (true, Some(extension))
+            if nonces.is_trusted(state, (tenant, extension), &credentials, from, request)
+                && nonces.take(now, nonce, &credentials) =>
+        {
+            Admission::Admitted(user(tenant, config, extension))
+        }
+        (true, Some(_)) => challenged(true),
+        (_, None) => refused(403, "wrong_credentials", Some(RefusedFor::UnknownExtension)),
+        (false, Some(_)) => refused(403, "wrong_credentials", Some(RefusedFor::WrongPassword)),
+    }
+}
+
+fn refused(status: u16, reason: &'static str, why: Option<RefusedFor>) -> Admission {
+    Admission::Refused { status, reason, why }
+}
+
+/// For whom a request speaks, by its own word and without a proof.
+pub fn claimed(state: &State, request: &Message) -> Option<(TenantId, String)> {
+    let credentials = credentials(request);
+    let (tenant, _) = tenant_of(state, request, credentials.as_ref())?;
+    let by_record = || Some(Uri::parse(record_of(request)).ok()?.number()?.into_owned());
+    let user = credentials.map(|credentials| credentials.username.to_owned());
+    let number = |user: String| known_by(state, tenant, &user).0.map_or(user, |known| known.number.clone());
+    Some((tenant, user.map(number).or_else(by_record)?))
+}
+
+/// The address of record for which a request speaks, as people write it.
+pub fn spoken_for(request: &Message) -> String {
+    let record = record_of(request);
+    record.split_once(':').map_or(record, |(_, rest)| rest).to_ascii_lowercase()
+}
+
+impl Nonces<'_> {
+    /// A nonce that another node made is taken only of a phone that is registered from this host, with a Contact there as now: one that
+    /// moved to this node. Who listened in on it and copies its proof is asked anew.
+    fn is_trusted(
+        &self,
+        state: &State,
+        (tenant, extension): (TenantId, &Extension),
+        credentials: &Credentials<'_>,
+        from: IpAddr,
+        request: &Message,
+    ) -> bool {
+        if NonceKey::salt_of(credentials.nonce).map(|salt| salt >> NODE_BITS)
+            == Some(salt(self.node, 0) >> NODE_BITS)
+        {
+            return true;
+        }
+        let host = |uri: &str| Uri::parse(uri).ok().map(|uri| uri.host.to_ascii_lowercase());
+        let contact = match request.contacts() {
+            Contacts::Star => None,
+            Contacts::List(contacts) => contacts.first().and_then(|contact| host(contact.uri)),
+        };
+        state.bindings_of(tenant, &extension.number).any(|binding| {
+            let is_there = contact.is_none() || host(&binding.spec.contact) == contact;
+            is_there && binding.spec.flow.remote.ip() == from
+        })
+    }
+
+    /// Takes one use of a nonce; false when it is too old or this use was taken before.
+    fn take(self, now: Now, nonce: NonceState, credentials: &Credentials<'_>) -> bool {
+        let (NonceState::Fresh { made_ms }, Some(nc)) = (nonce, credentials.nonce_count()) else {
+            return false;
+        };
+        let stale_before_ms = now.cluster.0.saturating_sub(NONCE_MS);
+        self.used.take(stale_before_ms, made_ms, credentials.nonce, credentials.username, nc)
+    }
+}
+
+/// Who has this name at his phone, and what may prove him: an extension by its number, a desk phone by its MAC address, or a browser by the
+/// name of its session.
+fn known_by<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    username: &str,
+) -> (Option<&'a Extension>, [Option<&'a Digests>; 2]) {
+    if let Some(extension) = state.extension(tenant, username) {
+        return (Some(extension), [Some(&extension.secret), None]);
+    }
+    let of = |number: &str| state.extension(tenant, number);
+    if let Some(device) = state.find::<Device>(tenant, username) {
+        let mut digests = device.digests(state.time);
+        return (device.extension.as_deref().and_then(of), [digests.next(), digests.next()]);
+    }
+    let session = [tenant, TenantId::PROVIDER].into_iter().find_map(|owner| {
+        let session = state.find::<Token>(owner, username).filter(|token| token.is_good(state.time))?;
+        (state.home_of(owner, session) == Some(tenant)).then_some(session)
+    });
+    (session.and_then(|session| of(&session.extension)), [session.map(|session| &session.phone), None])
+}
+
+/// For an unknown user the same work is done against digests that nobody has.
+fn prove(credentials: &Credentials<'_>, request: &Message, secrets: [Option<&Digests>; 2]) -> bool {
+    let nobody = Digests { md5: "-".repeat(32), sha256: "-".repeat(64) };
+    let [first, second] = secrets;
+    let is_right = |secret: &Digests| {
+        let stored = StoredHa1 { md5: known(&secret.md5), sha256: known(&secret.sha256) };
+        credentials.verify(request.method().as_str(), stored) == Verdict::Right
+    };
+    is_right(first.unwrap_or(&nobody)) || second.is_some_and(is_right)
+}
+
+fn known(digest: &str) -> Option<&str> {
+    (!digest.is_empty()).then_some(digest)
+}
+
+fn user(tenant: TenantId, config: &Tenant, extension: &Extension) -> User {
+    let party = Party { number: extension.number.clone(), name: extension.name.clone() };
+    User { tenant, domain: config.domain.clone(), party }
+}
+
+fn credentials(request: &Message) -> Option<Credentials<'_>> {
+    let both = request.headers(Header::Authorization).chain(request.headers(Header::ProxyAuthorization));
+    both.filter_map(|value| Credentials::parse(value).ok()).next()
+}
+
+/// The address of record for which a request speaks.
+fn record_of(request: &Message) -> &str {
+    if *request.method() == Method::Register { request.to().uri } else { request.from().uri }
+}
+
+/// Whether a request is of an extension whose phones are to be offered MD5 alone.
+pub fn wants_md5(state: &State, request: &Message) -> bool {
+    let extension = || {
+        let record = Uri::parse(record_of(request)).ok()?;
+        state.extension(state.tenant_by_domain(record.host)?.0, &record.number()?)
+    };
+    extension().is_some_and(|extension| extension.auth == Some(Auth::Md5))
+}
+
+/// The tenant whose domain the request names: in its address of record, in its request URI, or (for phones that are
+/// configured with a bare address) in the realm that it answers to.
+fn tenant_of<'a>(
+    state: &'a State,
+    request: &Message,
+    credentials: Option<&Credentials<'_>>,
+) -> Option<(TenantId, &'a Tenant)> {
+    let by_uri = |uri: &str| state.tenant_by_domain(Uri::parse(uri).ok()?.host);
+    by_uri(record_of(request))
+        .or_else(|| by_uri(request.request_uri()))
+        .or_else(|| state.tenant_by_domain(credentials?.realm))
+}
+
+/// New calls of each tenant (`limits.calls_per_second`) and of each extension in any second, judged where they arrive.
+#[derive(Debug, Clone, Default)]
+pub struct CallRates {
+    buckets: BTreeMap<(TenantId, Option<String>), Bucket>,
+}
+
+/// Thousandths of a call that may still be made, as of a time.
+#[derive(Debug, Clone, Copy)]
+struct Bucket {
+    milli: u64,
+    at_ms: u64,
+}
+
+impl CallRates {
+    /// Takes one call of a tenant, or of an extension of his, out of its bucket; false when it has none left.
+    pub fn take(&mut self, now_ms: u64, of: (TenantId, Option<&str>), per_second: Option<u32>) -> bool {
+        let Some(per_second) = per_second.map(u64::from) else { return true };
+        let full = per_second * 1_000;
+        let of = (of.0, of.1.map(str::to_owned));
+        let bucket = self.buckets.entry(of).or_insert(Bucket { milli: full, at_ms: now_ms });
+        let refill = now_ms.saturating_sub(bucket.at_ms).saturating_mul(per_second);
+        *bucket = Bucket { milli: bucket.milli.saturating_add(refill).min(full), at_ms: now_ms };
+        let enough = bucket.milli >= 1_000;
+        if enough {
+            bucket.milli -= 1_000;
+        }
+        enough
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,207 @@
+//! SUBSCRIBE (RFC 6665): a phone is to show what somebody does. The log keeps that.
+
+use std::collections::VecDeque;
+
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::uri::Uri;
+use tandem_state::config::{ConfigChange, Package, Watch};
+use tandem_state::{Command, TenantId};
+
+use super::{Output as Asked, Reception};
+use crate::context::Known;
+use crate::endpoint::Request;
+use crate::features::settings;
+use crate::requests::authentication::User;
+use crate::requests::response::Answer;
+use crate::requests::task::{Errand, Input, Output};
+use crate::routing;
+
+/// So long one lasts, in seconds, if the phone does not say.
+const EXPIRES: u32 = 3_600;
+const EXPIRES_MIN: u32 = 60;
+const EXPIRES_MAX: u32 = 86_400;
+
+/// What can be watched, as `Event` names it.
+const PACKAGES: [(&str, Package); 3] =
+    [("dialog", Package::Dialog), ("message-summary", Package::Messages), ("presence", Package::Presence)];
+
+/// What a SUBSCRIBE comes to.
+#[derive(Debug)]
+struct Planned {
+    watch: Watch,
+    expires_s: u32,
+}
+
+impl Reception {
+    pub(super) fn subscribe(&mut self, known: &Known<'_>, request: Request) {
+        let Some((user, request)) = self.admit(known, request) else { return };
+        let planned = match plan(known, &user, &request.message) {
+            Ok(planned) => planned,
+            Err(answer) => return self.answer(request, answer),
+        };
+        match self.counted(|intake| intake.take(known.now.steady_ms, known.around.chance())) {
+            Ok(()) => self.put(Asked::Enlist(Box::new(Subscribing::new(&user, request, planned)))),
+            Err(retry_after_s) => self.answer(request, Answer::later(retry_after_s)),
+        }
+    }
+}
+
+fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, Answer> {
+    let event = request.header(Header::Event).and_then(|event| event.split(';').next()).unwrap_or_default();
+    let Some((_, package)) = PACKAGES.into_iter().find(|(name, _)| *name == event.trim()) else {
+        let known = PACKAGES.map(|(name, _)| name).join(", ");
+        return Err(Answer::of(489).with(Header::AllowEvents, known).forgotten());
+    };
+    let expires_s = match request.expires().unwrap_or(EXPIRES) {
+        0 => 0,
+        short if short < EXPIRES_MIN => {
+            return Err(Answer::of(423).with(Header::MinExpires, EXPIRES_MIN.to_string()).forgotten());
+        }
+        long => long.min(EXPIRES_MAX),
+    };
+    let contact = request.contact().map(|contact| contact.uri.to_owned()).ok_or_else(|| Answer::of(400))?;
+    let now = known.now.cluster;
+    let until = now.plus_ms(u64::from(expires_s) * 1_000);
+    if let Some(id) = request.to().tag() {
+        let known = known.view.find::<Watch>(user.tenant, id);
+        let known = known.filter(|watch| watch.call_id == request.call_id() && watch.by == user.party.number);
+        let watch = known.cloned().ok_or_else(|| Answer::of(481).forgotten())?;
+        return Ok(Planned { watch: Watch { contact, until, ..watch }, expires_s });
+    }
+    let uri = Uri::parse(request.request_uri()).ok();
+    let meant = uri.filter(|uri| routing::is_for(known.view, user.tenant, uri.host));
+    let meant = meant.and_then(|uri| Some(uri.number()?.into_owned()));
+    let has_lamp =
+        |code: &String| settings::is_lit(known.view, user.tenant, &user.party.number, code).is_some();
+    let code = meant.clone().filter(|code| package == Package::Dialog && has_lamp(code)).unwrap_or_default();
+    // Messages and settings are nobody else's business.
+    let of = if package == Package::Messages || !code.is_empty() {
+        Some(user.party.number.clone())
+    } else {
+        meant
+    };
+    let of =
+        of.filter(|of| known.view.extension(user.tenant, of).is_some()).ok_or_else(|| Answer::of(404))?;
+    let watch = Watch {
+        // No leg has such a tag.
+        id: format!("w{}", known.draw_leg()),
+        by: user.party.number.clone(),
+        of,
+        package,
+        contact,
+        call_id: request.call_id().to_owned(),
+        remote: request.header(Header::From).unwrap_or_default().to_owned(),
+        local: format!("<{}>", request.to().uri),
+        since: now,
+        until,
+        code,
+    };
+    Ok(Planned { watch, expires_s })
+}
+
+/// A subscription on its way into the log.
+#[derive(Debug)]
+struct Subscribing {
+    tenant: TenantId,
+    request: Option<Request>,
+    planned: Planned,
+    outputs: VecDeque<Output>,
+}
+
+impl Subscribing {
+    fn new(user: &User, request: Request, planned: Planned) -> Subscribing {
+        Subscribing { tenant: user.tenant, request: Some(request), planned, outputs: VecDeque::new() }
+    }
+
+    fn propose(&mut self, known: &Known<'_>) {
+        let Some(tenant) = known.view.tenant(self.tenant) else { return self.answer(Answer::of(404)) };
+        let Planned { watch, expires_s } = &self.planned;
+        let change = match expires_s {
+            0 => ConfigChange::remove::<Watch>(tenant.name.clone(), &watch.id),
+            _ => ConfigChange::put(tenant.name.clone(), watch.clone()),
+        };
+        let command = Command::Configure { changes: vec![change] };
+        self.outputs.push_back(Output::Propose(Box::new(command)));
+    }
+
+    fn answer(&mut self, answer: Answer) {
+        if let Some(request) = self.request.take() {
+            self.outputs.push_back(Output::Answer(Box::new(request), answer));
+        }
+    }
+}
+
+impl Errand for Subscribing {
+    fn handle_input(&mut self, known: &Known<'_>, input: Input) {
+        let Planned { watch, expires_s } = &self.planned;
+        match input {
+            Input::Turn => self.propose(known),
+            // What is to be removed may be gone already, or have never been.
+            Input::Proposed(Some(outcome)) if outcome.is_ok() || *expires_s == 0 => {
+                let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
+                let contact = format!("<sip:{}@{}>", watch.of, routing::sent_by(known.view, &flow));
+                let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
+                let answer = answer.with(Header::Contact, contact).tagged(watch.id.clone());
+                let notify = Output::Notify(self.tenant, Box::new(watch.clone()), flow);
+                self.answer(answer);
+                self.outputs.push_back(notify);
+            }
+            Input::Proposed(_) => self.answer(Answer::later(5)),
+            Input::CaughtUp(_) | Input::Phones(_) => {}
+        }
+    }
+
+    fn poll_output(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    fn is_finished(&self) -> bool {
+        self.request.is_none() && self.outputs.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture;
+    use tandem_state::Party;
+
+    fn planned(line: &str, headers: &str) -> Result<Planned, u16> {
+        let text = format!(
+            "SUBSCRIBE {line} SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK1\r\nFrom: <sip:101@acme.example>;tag=p\r\n\
+             To: <{line}>\r\nCall-ID: s1\r\nCSeq: 1 SUBSCRIBE\r\nContact: <sip:101@192.0.2.1>\r\n{headers}\r\n"
+        );
+        let (state, node) = (fixture::state(), fixture::Node::default());
+        let party = Party { number: "101".into(), name: "Ann".into() };
+        let user = User { tenant: TenantId(1), domain: "acme.example".into(), party };
+        let message = Message::parse(text.into()).unwrap();
+        plan(&node.known(&state, 2_000), &user, &message).map_err(|answer| answer.status)
+    }
+
+    #[test]
+    fn whoever_is_of_the_house_can_be_watched() {
+        let Planned { watch, expires_s } =
+            planned("sip:102@acme.example", "Event: dialog;id=4\r\nExpires: 600\r\n").unwrap();
+        assert_eq!(
+            (watch.of.as_str(), watch.by.as_str(), watch.package, expires_s),
+            ("102", "101", Package::Dialog, 600)
+        );
+        assert_eq!(crate::endpoint::dialog::DialogId::of_tag(&watch.id), None);
+        let own = planned("sip:102@acme.example", "Event: message-summary\r\n").unwrap();
+        assert_eq!(
+            (own.watch.of.as_str(), own.expires_s),
+            ("101", 3_600),
+            "messages of others are not shown"
+        );
+        for (line, headers, status) in [
+            ("sip:102@acme.example", "Event: refer\r\n", 489),
+            ("sip:102@acme.example", "", 489),
+            ("sip:102@acme.example", "Event: dialog\r\nExpires: 5\r\n", 423),
+            ("sip:999@acme.example", "Event: dialog\r\n", 404),
+            ("sip:102@globex.example", "Event: dialog\r\n", 404),
+        ] {
+            assert_eq!(planned(line, headers).unwrap_err(), status, "{line} {headers}");
+        }
+    }
+}

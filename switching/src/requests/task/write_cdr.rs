@@ -1,0 +1,155 @@
+//! The CDR of a call that has no machine: one that was refused before it began, or whose machine is lost. The log is told until it
+//! has answered.
+
+use tandem_state::{CallId, Command, NodeEpoch, Outcome, Refusal, RefusedCall};
+
+use super::{Errand, Input, Output};
+use crate::context::Known;
+use crate::refusal;
+
+/// Between two tries.
+const AGAIN_MS: u64 = 2_000;
+/// How often a refused call is proposed.
+const REFUSED_TRIES_MAX: u32 = 30;
+/// How often the end of a call is, which has a row until then.
+const END_TRIES_MAX: u32 = 1_000;
+
+/// See the module.
+#[derive(Debug)]
+pub struct WriteCdr {
+    of: Of,
+    stage: Stage,
+    tries_left: u32,
+    output: Option<Output>,
+}
+
+#[derive(Debug)]
+enum Of {
+    Refused { refused: Box<RefusedCall>, node_epoch: NodeEpoch },
+    Ended(CallId),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Proposed,
+    Again { at_ms: u64 },
+    Over,
+}
+
+impl WriteCdr {
+    /// Of a call that is refused now.
+    pub fn of_refused(known: &Known<'_>, refused: RefusedCall) -> WriteCdr {
+        let of = Of::Refused { refused: Box::new(refused), node_epoch: known.epoch() };
+        WriteCdr::new(known, of, REFUSED_TRIES_MAX)
+    }
+
+    /// Of a call that the log has and no machine here.
+    pub fn of_ended(known: &Known<'_>, call: CallId) -> WriteCdr {
+        WriteCdr::new(known, Of::Ended(call), END_TRIES_MAX)
+    }
+
+    fn new(known: &Known<'_>, of: Of, tries_left: u32) -> WriteCdr {
+        let mut errand = WriteCdr { of, stage: Stage::Over, tries_left, output: None };
+        errand.propose(known);
+        errand
+    }
+
+    fn propose(&mut self, known: &Known<'_>) {
+        let command = self.command(known).filter(|_| self.tries_left > 0);
+        self.tries_left = self.tries_left.saturating_sub(1);
+        self.stage = if command.is_some() { Stage::Proposed } else { Stage::Over };
+        self.output = command.map(|command| Output::Propose(Box::new(command)));
+    }
+
+    /// `None` when the log has no such call any more.
+    fn command(&self, known: &Known<'_>) -> Option<Command> {
+        match &self.of {
+            Of::Refused { refused, node_epoch } => {
+                Some(Command::RefuseCall { node_epoch: *node_epoch, refused: RefusedCall::clone(refused) })
+            }
+            Of::Ended(call) => {
+                let epoch = known.view.calls.active.get(call)?.epoch;
+                Some(Command::EndCall { call: *call, epoch, change: Default::default() })
+            }
+        }
+    }
+
+    fn proposed(&mut self, now_ms: u64, outcome: Option<Outcome>) {
+        let is_known = !matches!(outcome, None | Some(Err(Refusal::OutcomeForgotten)));
+        let next = outcome.and_then(Result::err).as_ref().and_then(refusal::next_epoch);
+        self.stage = match (&mut self.of, next) {
+            // It was refused only because the lease had ended.
+            (Of::Refused { node_epoch, .. }, Some(next)) => {
+                *node_epoch = next;
+                Stage::Again { at_ms: now_ms + AGAIN_MS }
+            }
+            _ if is_known => Stage::Over,
+            _ => Stage::Again { at_ms: now_ms + AGAIN_MS },
+        };
+    }
+}
+
+impl Errand for WriteCdr {
+    fn handle_input(&mut self, known: &Known<'_>, input: Input) {
+        match input {
+            Input::Proposed(outcome) => self.proposed(known.now.steady_ms, outcome),
+            Input::Turn | Input::CaughtUp(_) | Input::Phones(_) => {}
+        }
+    }
+
+    fn poll_output(&mut self) -> Option<Output> {
+        self.output.take()
+    }
+
+    fn poll_timeout(&self) -> Option<u64> {
+        match self.stage {
+            Stage::Again { at_ms } => Some(at_ms),
+            Stage::Proposed | Stage::Over => None,
+        }
+    }
+
+    fn handle_timeout(&mut self, known: &Known<'_>) {
+        if self.poll_timeout().is_some_and(|at_ms| known.now.steady_ms >= at_ms) {
+            self.propose(known);
+        }
+    }
+
+    fn is_finished(&self) -> bool {
+        self.stage == Stage::Over
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::{self, Node, refused_call};
+
+    fn proposal(node_epoch: u64) -> Option<Output> {
+        let command = Command::RefuseCall { node_epoch: NodeEpoch(node_epoch), refused: refused_call(1) };
+        Some(Output::Propose(Box::new(command)))
+    }
+
+    #[test]
+    fn a_refused_call_is_proposed_again_while_its_outcome_is_unknown_and_under_the_next_lease() {
+        let (node, state) = (Node::default(), fixture::state());
+        let mut errand = WriteCdr::of_refused(&node.known(&state, 0), refused_call(1));
+        assert_eq!(errand.poll_output(), proposal(1));
+        errand.handle_input(&node.known(&state, 10), Input::Proposed(None));
+        assert_eq!((errand.poll_timeout(), errand.is_finished()), (Some(2_010), false));
+        errand.handle_timeout(&node.known(&state, 2_010));
+        assert_eq!(errand.poll_output(), proposal(1));
+        let stale = Refusal::StaleNodeEpoch { current: NodeEpoch(2) };
+        errand.handle_input(&node.known(&state, 3_000), Input::Proposed(Some(Err(stale))));
+        errand.handle_timeout(&node.known(&state, 5_000));
+        assert_eq!(errand.poll_output(), proposal(2));
+        errand.handle_input(&node.known(&state, 5_010), Input::Proposed(Some(Err(Refusal::NoCall))));
+        assert!(errand.is_finished());
+    }
+
+    #[test]
+    fn a_call_that_the_log_has_no_more_needs_no_end() {
+        let (node, state) = (Node::default(), fixture::state());
+        let mut errand = WriteCdr::of_ended(&node.known(&state, 0), CallId(1));
+        assert_eq!((errand.poll_output(), errand.is_finished()), (None, true));
+    }
+}

@@ -1,0 +1,232 @@
+use super::*;
+use crate::endpoint::dialog::DialogId;
+use crate::fixture::{self, Node, apply, flow, register};
+use crate::requests::task;
+use tandem_sip::digest::{ClientAnswer, ServerChallenge, ha1_md5};
+use tandem_sip::message::Message;
+use tandem_sip::transaction::ServerKey;
+use tandem_state::config::{ConfigChange, DialRules, Tenant, Trunk};
+use tandem_state::{Cause, Command, Outcome, Refusal, Revision, State, TenantId};
+
+mod explained;
+
+/// Reception of node 1, with what surrounds it.
+struct Bench {
+    reception: Reception,
+    node: Node,
+    state: State,
+    uses: u32,
+}
+
+impl Bench {
+    fn new() -> Bench {
+        let terms = Terms {
+            nonces: NonceKey::new([7; 32]),
+            settings: Settings::default(),
+            bounds: Default::default(),
+            intake: Default::default(),
+            calls_max: 10,
+        };
+        let reception = Reception::new(terms, ClusterTime(0));
+        Bench { reception, node: Node::default(), state: fixture::state(), uses: 0 }
+    }
+
+    /// Who dials 999 there is helped.
+    fn with_a_carrier() -> Bench {
+        let mut bench = Bench::new();
+        let rules = DialRules { country: "44".into(), emergency: vec!["999".into()], ..DialRules::default() };
+        let acme = Tenant { dial_rules: Some(rules), ..bench.state.tenant(TenantId(1)).unwrap().clone() };
+        let (name, proxy, prefixes) = ("a".into(), "203.0.113.1".into(), vec!["+".into()]);
+        let trunk = Trunk { name, proxy, prefixes, ..Trunk::default() };
+        let changes = vec![ConfigChange::tenant(acme), ConfigChange::put("", trunk)];
+        apply(&mut bench.state, 2_000, Command::Configure { changes });
+        bench
+    }
+
+    /// What comes of a request, counters aside.
+    fn receive(&mut self, message: Message) -> Vec<Output> {
+        let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
+        self.reception.receive(&self.node.known(&self.state, 2_000), request);
+        let outputs = std::iter::from_fn(|| self.reception.poll_output());
+        outputs.filter(|output| !matches!(output, Output::Count(_))).collect()
+    }
+
+    /// Proves the password of 101 first.
+    fn receive_proved(&mut self, text: impl Fn(&str) -> Message) -> Vec<Output> {
+        let (to, salt) = (("acme.example", flow(0).remote.ip()), salt(tandem_state::NodeId(1), 1));
+        let nonce = self.reception.terms.nonces.issue(to, 2_000, salt);
+        let offered = challenge("acme.example", &nonce, Algorithm::Md5, false);
+        let challenge = ServerChallenge::parse(&offered).unwrap();
+        self.uses += 1;
+        let ha1 = ha1_md5("101", "acme.example", "pw-acme-101");
+        let client = ClientAnswer { username: "101", ha1: &ha1, cnonce: "c", nc: self.uses };
+        let asked = text("");
+        let proof = challenge.answer(client, asked.method().as_str(), asked.request_uri());
+        self.receive(text(&format!("Authorization: {proof}")))
+    }
+
+    fn registers(&mut self, cseq: u32) -> Vec<Output> {
+        let contact = "Contact: <sip:101@192.0.2.1>";
+        self.receive_proved(|proof| {
+            let more = [contact, proof];
+            register("101", "acme.example", cseq, more.get(..1 + usize::from(!proof.is_empty())).unwrap())
+        })
+    }
+
+    fn calls(&mut self, number: &str) -> Vec<Output> {
+        self.receive_proved(|proof| {
+            let proof = if proof.is_empty() { String::new() } else { format!("{proof}\r\n") };
+            let text = format!(
+                "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bKi\r\n\
+                 From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
+                 Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{proof}Content-Length: 0\r\n\r\n"
+            );
+            Message::parse(text.into()).unwrap()
+        })
+    }
+}
+
+fn status(outputs: &[Output]) -> Option<u16> {
+    outputs.iter().find_map(|output| match output {
+        Output::Answer(_, answer) => Some(answer.status),
+        _ => None,
+    })
+}
+
+#[test]
+fn what_is_taken_is_told_by_the_table_of_methods() {
+    assert_eq!(
+        allow(),
+        "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO, REFER, REGISTER, SUBSCRIBE, MESSAGE"
+    );
+    let text = |method: &str| {
+        let text = register("101", "acme.example", 1, &[]);
+        let text = String::from_utf8(text.bytes().to_vec()).unwrap().replace("REGISTER", method);
+        Message::parse(text.into()).unwrap()
+    };
+    for (method, wanted) in
+        [("OPTIONS", 200), ("BYE", 481), ("MESSAGE", 401), ("SUBSCRIBE", 401), ("PUBLISH", 405)]
+    {
+        assert_eq!(status(&Bench::new().receive(text(method))), Some(wanted), "{method}");
+    }
+}
+
+#[test]
+fn new_work_is_refused_without_a_quorum_and_who_asks_is_challenged() {
+    let mut bench = Bench::new();
+    assert_eq!(status(&bench.receive(register("101", "acme.example", 1, &[]))), Some(401));
+    bench.node.has_quorum = false;
+    assert_eq!(status(&bench.receive(register("101", "acme.example", 2, &[]))), Some(503));
+}
+
+#[test]
+fn help_is_called_without_a_quorum() {
+    let mut bench = Bench::with_a_carrier();
+    bench.node.has_quorum = false;
+    assert_eq!(status(&bench.calls("555")), Some(503));
+    let Some(Output::Begin(new)) = bench.calls("999").pop() else { panic!("a call") };
+    let media: Vec<std::net::SocketAddr> =
+        (0..new.ends()).map(|_| "192.0.2.1:4000".parse().unwrap()).collect();
+    let known = bench.node.known(&bench.state, 2_000);
+    let call = bench.reception.begin(&known, *new, &media).expect("it begins");
+    assert!(call.dialogs().all(DialogId::is_alone));
+}
+
+#[test]
+fn a_call_to_nobody_is_refused_and_recorded() {
+    let mut bench = Bench::new();
+    let outputs = bench.calls("555");
+    assert_eq!(status(&outputs), Some(404));
+    let refused = outputs.iter().find_map(|output| match output {
+        Output::Refused(refused) => Some((refused.from.number.as_str(), refused.cause)),
+        _ => None,
+    });
+    assert_eq!(refused, Some(("101", Cause::UnknownNumber)));
+    bench.node.calls = 10;
+    assert_eq!(status(&bench.calls("555")), Some(503), "the node has enough calls");
+}
+
+#[test]
+fn a_registration_goes_through_the_log_once_and_a_refresh_does_not() {
+    let mut bench = Bench::new();
+    let errand = bench.registers(1).pop();
+    let Some(Output::Enlist(mut errand)) = errand else { panic!("it needs the log: {errand:?}") };
+    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
+    let proposed = errand.poll_output();
+    let Some(task::Output::Propose(command)) = proposed else { panic!("{proposed:?}") };
+    let reply = apply(&mut bench.state, 2_000, *command);
+    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Proposed(Some(Ok(reply))));
+    assert!(
+        matches!(errand.poll_output(), Some(task::Output::Bound(binding, 3_600)) if binding.spec.number == "101")
+    );
+    let answer = errand.poll_output();
+    let Some(task::Output::Answer(_, answer)) = answer else { panic!("{answer:?}") };
+    assert_eq!(answer.status, 200);
+    assert!(answer.headers.contains(&(Header::Contact, "<sip:101@192.0.2.1>;expires=3600".into())));
+    assert!(errand.is_finished());
+    let refresh = bench.registers(2);
+    assert!(matches!(refresh.first(), Some(Output::Refreshed(_, 3_600))), "{refresh:?}");
+    assert_eq!(status(&refresh), Some(200));
+}
+
+/// What a registration that needs the log answers when that says this, again and again.
+fn registered_with(outcome: Option<Outcome>) -> (usize, u16) {
+    let mut bench = Bench::new();
+    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("it needs the log") };
+    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
+    for proposed in 0.. {
+        match errand.poll_output() {
+            Some(task::Output::Propose(_)) => {
+                let input = task::Input::Proposed(outcome.clone());
+                errand.handle_input(&bench.node.known(&bench.state, 2_000), input);
+            }
+            Some(task::Output::Answer(_, answer)) => return (proposed, answer.status),
+            other => panic!("{other:?}"),
+        }
+    }
+    unreachable!("the loop ends by an answer")
+}
+
+#[test]
+fn what_the_log_refuses_is_answered_by_its_reason_and_what_had_moved_on_is_planned_anew() {
+    let stale = Refusal::StaleRevision { current: Revision(9) };
+    assert_eq!(registered_with(Some(Err(stale))), (3, 503));
+    assert_eq!(registered_with(None), (1, 503));
+    let limit = Refusal::LimitReached { name: "registrations".into(), limit: 1 };
+    assert_eq!(registered_with(Some(Err(limit))), (1, 503));
+    assert_eq!(registered_with(Some(Err(Refusal::OutOfOrder))), (1, 500));
+}
+
+#[test]
+fn who_removes_a_contact_that_is_not_known_here_makes_the_node_catch_up_first() {
+    let mut bench = Bench::new();
+    let outputs = bench.receive_proved(|proof| {
+        let contact = "Contact: <sip:101@192.0.2.1>;expires=0";
+        let more = [contact, proof];
+        register("101", "acme.example", 1, more.get(..1 + usize::from(!proof.is_empty())).unwrap())
+    });
+    let Some(Output::Enlist(mut errand)) = outputs.into_iter().next_back() else { panic!("it is an errand") };
+    let known = bench.node.known(&bench.state, 2_000);
+    errand.handle_input(&known, task::Input::Turn);
+    assert_eq!(errand.poll_output(), Some(task::Output::CatchUp));
+    errand.handle_input(&known, task::Input::CaughtUp(true));
+    let answer = errand.poll_output();
+    assert!(matches!(&answer, Some(task::Output::Answer(_, answer)) if answer.status == 200), "{answer:?}");
+}
+
+#[test]
+fn commands_of_a_registration_are_binds_under_this_lease() {
+    let mut bench = Bench::new();
+    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("it needs the log") };
+    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
+    let Some(task::Output::Propose(command)) = errand.poll_output() else { panic!("it proposes") };
+    assert!(matches!(*command, Command::Bind { node_epoch, replaces: None, .. } if node_epoch.0 == 1));
+}
+
+#[test]
+fn an_emergency_call_is_taken_by_a_node_that_takes_no_others() {
+    let mut bench = Bench::with_a_carrier();
+    (bench.node.is_draining, bench.node.calls) = (true, 10);
+    assert_eq!(status(&bench.calls("+44123")), Some(503));
+    assert!(matches!(bench.calls("999")[..], [Output::Begin(_)]));
+}

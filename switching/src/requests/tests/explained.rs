@@ -1,0 +1,163 @@
+//! What is said of a call beforehand is what becomes of it.
+
+use proptest::prelude::*;
+use tandem_state::config::{RateDeck, SpendLimits, Terms};
+use tandem_state::*;
+
+use super::*;
+use crate::routing::explain::{self, Outcome as Fate};
+
+/// What a tenant may, and what two carriers ask.
+#[derive(Debug, Clone)]
+struct World {
+    balance: i64,
+    daily: Option<i64>,
+    allow: Vec<NumberClass>,
+    retail: i64,
+    costs: [Option<i64>; 2],
+    channels: u32,
+    is_below_cost: bool,
+}
+
+fn world() -> impl Strategy<Value = World> {
+    let classes = proptest::sample::subsequence(
+        vec![NumberClass::Domestic, NumberClass::International, NumberClass::Premium],
+        0..=3,
+    );
+    let cost = || proptest::option::weighted(0.8, 0i64..200_000);
+    let money = (0i64..300_000, proptest::option::of(0i64..300_000), 0i64..200_000);
+    (money, classes, [cost(), cost()], 0u32..2, any::<bool>()).prop_map(
+        |((balance, daily, retail), allow, costs, channels, is_below_cost)| World {
+            balance,
+            daily,
+            allow,
+            retail,
+            costs,
+            channels,
+            is_below_cost,
+        },
+    )
+}
+
+fn deck(name: &str, prefix: &str, per_minute: i64, below_cost: bool) -> ConfigChange {
+    let per_minute = billing::money::Money(per_minute);
+    let row = format!(r#"{{"prefix":{prefix:?},"per_minute":"{per_minute}","increments":"60/60"}}"#);
+    let rates = vec![serde_json::from_str(&row).unwrap()];
+    let currency = "USD".to_owned();
+    ConfigChange::put("", RateDeck { name: name.into(), currency, rates, below_cost, ..RateDeck::default() })
+}
+
+fn bench(world: &World) -> Bench {
+    let mut bench = Bench::with_a_carrier();
+    bench.state.apply_version = tables::NEWEST_APPLY_VERSION;
+    let limits = SpendLimits { daily: world.daily.map(billing::money::Money), ..SpendLimits::default() };
+    let terms = Terms {
+        balance: billing::money::Money(world.balance),
+        rate_deck: "retail".into(),
+        allow: world.allow.clone(),
+        spend_limits: limits,
+        ..Terms::default()
+    };
+    let acme = bench.state.tenant(TenantId(1)).unwrap().clone();
+    let mut changes = vec![deck("retail", "+4", world.retail, world.is_below_cost)];
+    changes.push(ConfigChange::tenant(Tenant {
+        currency: "USD".into(),
+        account: Some(Box::new(terms)),
+        ..acme
+    }));
+    for (name, cost) in ["a", "b"].into_iter().zip(world.costs) {
+        // Who has no price for it takes it not.
+        changes.push(deck(name, if cost.is_some() { "+4" } else { "+9" }, cost.unwrap_or(0), false));
+        let proxy = format!("203.0.113.{}", name.len());
+        let channels = (name == "a").then_some(world.channels);
+        let (prefixes, rate_deck) = (vec!["+".into()], name.to_owned());
+        let trunk = Trunk { name: name.into(), proxy, prefixes, channels, rate_deck, ..Trunk::default() };
+        changes.push(ConfigChange::put("", trunk));
+    }
+    apply(&mut bench.state, 2_000, Command::Configure { changes });
+    bench
+}
+
+/// The log's word on the call that reception lets begin.
+fn created(bench: &mut Bench, call: &crate::requests::NewCall) -> Fate {
+    let target = &call.route.targets[0];
+    let line = target.line.as_ref().unwrap();
+    let start = ClusterTime(2_000);
+    let attempt = Attempt {
+        number: 1,
+        to: call.route.to.clone(),
+        start,
+        answer: None,
+        end: None,
+        quality: None,
+        trunk: line.trunk.clone(),
+        by: None,
+        charge: line.charge.clone(),
+        carriers: Vec::new(),
+    };
+    let asked = tandem_state::NewCall {
+        id: CallId(1),
+        interaction: InteractionId(1),
+        tenant: TenantId(1),
+        owner: NodeId(1),
+        direction: call.route.direction,
+        from: call.user.party.clone(),
+        to: call.route.to.clone(),
+        start,
+        program: Program { flow: String::new(), path: vec![], recorded: 0, payer: None },
+        change: CallChange { attempts: vec![attempt], ..CallChange::default() },
+    };
+    let create = Command::CreateCall { node_epoch: NodeEpoch(1), call: asked, invite: None };
+    let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 9_999, low_water: 0 };
+    let proposal =
+        Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command: create };
+    let batch = Batch { stamp: ClusterTime(2_000), proposals: vec![proposal] };
+    let applied = bench.state.apply_unchecked(bench.state.position + 1, &batch);
+    match &applied.outcomes[0] {
+        Ok(_) => Fate::Trunk(line.trunk.clone()),
+        Err(refusal) => {
+            let cause = crate::refusal::cause_of_refusal(refusal);
+            Fate::Refused(cause, crate::refusal::answer_for(cause).status)
+        }
+    }
+}
+
+#[test]
+fn a_node_without_a_lease_says_that_it_takes_no_call() {
+    let mut bench = Bench::with_a_carrier();
+    bench.node.lease.holds = false;
+    let said = |dialled| {
+        explain::explain(&bench.node.known(&bench.state, 2_000), TenantId(1), "101", dialled).outcome
+    };
+    assert_eq!(said("+4930123456"), Fate::Refused(Cause::NodeLost, 503));
+    assert!(matches!(said("999"), Fate::Trunk(_)));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_call_does_what_was_said_of_it(
+        world in world(),
+        dialled in prop_oneof![
+            Just("+4930123456"), Just("+442079460123"), Just("+449012345678"), Just("+33123456"), Just("999"), Just("102"),
+        ],
+    ) {
+        let mut bench = bench(&world);
+        let said = {
+            let known = bench.node.known(&bench.state, 2_000);
+            explain::explain(&known, TenantId(1), "101", dialled)
+        };
+        let outputs = bench.calls(dialled);
+        let begun = outputs.iter().find_map(|output| if let Output::Begin(call) = output { Some(call) } else { None });
+        let became = match begun {
+            Some(call) => created(&mut bench, call),
+            None => Fate::Refused(Cause::Internal, status(&outputs).unwrap()),
+        };
+        let same = match (&said.outcome, &became) {
+            (Fate::Refused(_, said), Fate::Refused(_, heard)) => said == heard,
+            (said, became) => said == became,
+        };
+        prop_assert!(same, "{:?} and {:?}", said, became);
+    }
+}

@@ -1,0 +1,97 @@
+//! What a dialled number is: one of the tenant's own, or whose of outside.
+
+use tandem_state::config::{DialRules, Number};
+use tandem_state::{State, TenantId, without_national_prefix};
+
+/// Whether a request URI's host is this tenant's: its domain, or a bare address or name of the switch, as phones write
+/// that know no domain. Another domain, another tenant's too, is a call to outside.
+pub(crate) fn is_for(state: &State, tenant: TenantId, host: &str) -> bool {
+    if let Some((owner, _)) = state.tenant_by_domain(host) {
+        return owner == tenant;
+    }
+    let bare = host.trim_matches(['[', ']']);
+    bare.is_empty()
+        || bare.parse::<std::net::IpAddr>().is_ok()
+        || state.nodes.records.values().any(|n| n.sip_advertise == host)
+}
+
+/// The least digits of a number that is dialled without any prefix.
+const BARE_MIN: usize = 8;
+
+/// A number without the `#` behind it.
+pub(crate) fn without_hash(dialled: &str) -> &str {
+    let number = dialled.strip_suffix('#').unwrap_or(dialled);
+    let is_number = number.len() > 1 && number.bytes().all(|b| b.is_ascii_digit() || b == b'+');
+    if is_number { number } else { dialled }
+}
+
+/// The E.164 form of what was dialled, `None` for an extension or feature code, and for what is no number at all.
+pub(crate) fn e164(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
+    without_national_prefix(&with_calling_code(rules, dialled)?)
+}
+
+fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
+    if dialled.starts_with('+') {
+        return Some(dialled.to_owned());
+    }
+    let rules = rules?;
+    let prefixed = |prefix: &str| {
+        let rest = dialled.strip_prefix(prefix)?;
+        (!prefix.is_empty() && rest.len() >= 5).then_some(rest)
+    };
+    if let Some(rest) = prefixed(&rules.international) {
+        return Some(format!("+{rest}"));
+    }
+    // Where a country has no such prefix (Denmark, ten digits in America), what is longer than an extension is a number.
+    let bare = || {
+        let is_long = dialled.len() >= BARE_MIN && dialled.bytes().all(|b| b.is_ascii_digit());
+        (rules.national.is_empty() && !rules.country.is_empty() && is_long).then_some(dialled)
+    };
+    prefixed(&rules.national).or_else(bare).map(|rest| format!("+{}{rest}", rules.country))
+}
+
+/// What was dialled, in E.164 form, if it is a number of somebody else's; an emergency number as it is.
+pub(crate) fn outside(state: &State, tenant: TenantId, dialled: &str) -> Option<String> {
+    if state.is_emergency(tenant, dialled) {
+        return Some(dialled.to_owned());
+    }
+    let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+    e164(rules, dialled).filter(|number| own_number(state, tenant, number).is_none())
+}
+
+/// One of the tenant's own numbers.
+pub(super) fn own_number<'a>(state: &'a State, tenant: TenantId, number: &str) -> Option<&'a Number> {
+    state.find(tenant, number)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn british() -> DialRules {
+        DialRules {
+            country: "44".into(),
+            international: "00".into(),
+            national: "0".into(),
+            emergency: vec!["999".into()],
+        }
+    }
+
+    #[test]
+    fn dialled_digits_become_e164_by_the_tenants_rules() {
+        let rules = british();
+        let rules = Some(&rules);
+        assert_eq!(e164(rules, "02075866660").as_deref(), Some("+442075866660"));
+        assert_eq!(e164(rules, "0049301234567").as_deref(), Some("+49301234567"));
+        assert_eq!(e164(rules, "+33123456789").as_deref(), Some("+33123456789"));
+        assert_eq!(e164(rules, "0049015112345678").as_deref(), Some("+4915112345678"));
+        assert_eq!(e164(rules, "+44007400123456"), None);
+        assert_eq!(e164(rules, "101"), None);
+        assert_eq!(e164(None, "02075866660"), None);
+        let russian = DialRules { country: "7".into(), national: "8".into(), ..british() };
+        assert_eq!(e164(Some(&russian), "+78121234567").as_deref(), Some("+78121234567"));
+        let danish = DialRules { country: "45".into(), national: String::new(), ..british() };
+        assert_eq!(e164(Some(&danish), "33123456").as_deref(), Some("+4533123456"));
+        assert_eq!(e164(Some(&danish), "1001"), None);
+    }
+}

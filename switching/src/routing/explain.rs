@@ -1,0 +1,288 @@
+//! Why a call goes where it goes, without placing it: the real decision, and what it went by.
+
+use tandem_sip::uri::Uri;
+use tandem_state::billing::money::Money;
+use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
+
+use crate::context::Known;
+use crate::refusal;
+use crate::routing::caller_id::Caller;
+use crate::routing::trunks::{self, NotTaken, Offer};
+use crate::routing::{self, Route, feature_codes, rating};
+
+/// So much of a callflow is told: some go round until their callers hang up.
+const FLOW_TOLD_MAX: usize = 20;
+
+/// What would become of a call.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Explained {
+    /// What was looked at, each with what was found.
+    pub steps: Vec<(&'static str, String)>,
+    /// Where it goes.
+    pub outcome: Outcome,
+}
+
+/// Where a call goes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Outcome {
+    /// To this trunk first.
+    Trunk(String),
+    /// To the phones of this extension.
+    Extension(String),
+    /// Into this callflow.
+    Flow(String),
+    /// Nowhere: why, and what the caller hears.
+    Refused(Cause, u16),
+}
+
+/// Decides about a call as [`trunks::place`] does for one that comes in now.
+pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -> Explained {
+    let mut steps = Vec::new();
+    // As it would stand in an INVITE, without what people put between the digits.
+    let uri = format!("sip:{}@invalid", dialled.replace(' ', ""));
+    let plain = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
+    let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
+    let (phone, from) = (from, known.view.user_at(tenant, from));
+    if phone != from {
+        steps.push(("guest", format!("{from} sits at the phones of {phone}: the call is his")));
+    }
+    let dialled = feature_codes::speed_dial(known.view, tenant, from, dialled).unwrap_or(dialled);
+    let extension = known.view.extension(tenant, from);
+    let name = extension.map_or_else(String::new, |extension| extension.name.clone());
+    let party = Party { number: from.to_owned(), name };
+    if extension.is_none() {
+        steps.push(("caller", format!("{from} is no extension of the tenant: no phone can call as that")));
+        return Explained { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
+    }
+    let (made, limit) = known.view.calls_made(tenant, from);
+    steps.push(("caller", format!("{from} has made {made} of the calls that are up, and may make {limit}")));
+    let is_emergency = known.view.is_emergency(tenant, dialled);
+    if !known.lease.holds && !is_emergency {
+        steps.push((
+            "node",
+            "it holds no lease, as without a quorum: it takes calls for help alone".to_owned(),
+        ));
+        return Explained { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
+    }
+    match routing::outside(known.view, tenant, dialled) {
+        Some(_) if is_emergency => {
+            steps.push(("number", format!("{dialled} is for help: no rule, limit or price counts")));
+            tell_carriers(known, &mut steps, tenant, from, dialled);
+        }
+        Some(number) => {
+            steps.push(("number", format!("{dialled} is {number}, which is outside")));
+            tell_money(known, &mut steps, tenant, from, &number);
+            tell_carriers(known, &mut steps, tenant, from, &number);
+        }
+        None => steps.push(("number", own(known, tenant, dialled))),
+    }
+    let is_outside = routing::outside(known.view, tenant, dialled).is_some();
+    let asks_pin = is_outside && !is_emergency && extension.is_some_and(|own| own.asks_pin);
+    let is_locked = asks_pin && known.view.is_pin_locked(tenant, from, from);
+    if is_locked {
+        steps.push((
+            "pin",
+            format!("the PIN of {from} was wrong too often: it is locked for up to half an hour"),
+        ));
+    } else if asks_pin {
+        steps.push(("pin", format!("whoever calls from {from} types its PIN first")));
+    }
+    let caller = Caller { own: Some(&party), is_proved: true, ..Caller::default() };
+    let has_room = is_emergency || (made < limit && !is_locked);
+    let routed = if has_room { decide(known, tenant, caller, dialled) } else { Err(Cause::LimitReached) };
+    let direction = if is_outside { CallDirection::Outbound } else { CallDirection::Internal };
+    let outcome = match routed {
+        Ok(route) => reached(known, tenant, &mut steps, &party, &route),
+        Err(cause) => Outcome::Refused(cause, refusal::answer_in(direction, cause).status),
+    };
+    Explained { steps, outcome }
+}
+
+/// What the node decides, and then the log.
+fn decide(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, dialled: &str) -> Result<Route, Cause> {
+    let route = trunks::lead_on(known, tenant, caller, dialled).map_err(|refused| refused.cause)?;
+    let payer = caller.own.map_or("", |own| &own.number);
+    refused_by_the_log(known, tenant, payer, &route).map_or(Ok(route), Err)
+}
+
+/// Why the log would not set the first stretch aside.
+fn refused_by_the_log(known: &Known<'_>, tenant: TenantId, from: &str, route: &Route) -> Option<Cause> {
+    let charge = route.targets.iter().find_map(|target| target.line.as_ref()?.charge.as_ref())?;
+    let refused = known.view.refuses(tenant, from, charge, known.now.cluster)?;
+    Some(refusal::cause_of_refusal(&refused))
+}
+
+/// What a number is that is none of outside.
+fn own(known: &Known<'_>, tenant: TenantId, dialled: &str) -> String {
+    let has_rules = known.view.tenant(tenant).is_some_and(|config| config.dial_rules.is_some());
+    let is_known = known.view.extension(tenant, dialled).is_some()
+        || routing::route(known.view, known.here, tenant, "", dialled)
+            .map_or_else(|refused| refused.cause, |_| Cause::NormalClearing)
+            != Cause::UnknownNumber;
+    match (is_known, has_rules) {
+        (true, _) => format!("{dialled} is the tenant's own"),
+        (false, true) => {
+            format!("{dialled} is none that the tenant has, and none of outside by its dial_rules")
+        }
+        (false, false) => {
+            format!("{dialled} is none that the tenant has; without dial_rules only +44... is outside")
+        }
+    }
+}
+
+fn reached(
+    known: &Known<'_>,
+    tenant: TenantId,
+    steps: &mut Vec<(&'static str, String)>,
+    from: &Party,
+    route: &Route,
+) -> Outcome {
+    let Some(place) = &route.place else {
+        let line = route.targets.iter().find_map(|target| target.line.as_ref());
+        let trunk = line.map(|line| line.trunk.clone()).filter(|trunk| !trunk.is_empty());
+        return trunk.map_or_else(|| Outcome::Extension(route.to.number.clone()), Outcome::Trunk);
+    };
+    let payer = if place.is_callees() { &route.to } else { from };
+    let caller = Caller { own: Some(payer), ..Caller::default() };
+    let is_there = |number: &str| match known.view.extension(tenant, number) {
+        Some(extension) => routing::is_reached(known, tenant, extension),
+        None => decide(known, tenant, caller, number).is_ok(),
+    };
+    let callee = known.view.extension(tenant, &route.to.number);
+    let mut instead = callee.and_then(|own| place.forwards_to(own, is_there(&own.number)));
+    if let Some((pbx, other)) = place.pbx() {
+        if is_there(pbx) {
+            steps.push(("pbx", format!("{pbx} names {other}: its calls go there while it can't be reached")));
+            return Outcome::Extension(pbx.to_owned());
+        }
+        steps.push(("pbx", format!("{pbx} names {other}: its calls go there now: it can't be reached")));
+        instead = Some(other);
+    }
+    if let Some(number) = instead.and_then(|number| routing::outside(known.view, tenant, number)) {
+        steps.push(("forward", format!("{} forwards the call to {number}, and pays for that", payer.number)));
+        tell_money(known, steps, tenant, &payer.number, &number);
+        tell_carriers(known, steps, tenant, &payer.number, &number);
+        return match decide(known, tenant, caller, &number) {
+            Ok(route) => reached(known, tenant, steps, payer, &route),
+            Err(cause) => Outcome::Refused(cause, refusal::answer_for(cause).status),
+        };
+    }
+    // Of a queue nobody is named.
+    let unanswered =
+        |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_there(one))).then_some("unreachable");
+    for one in place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX) {
+        steps.push(("flow", format!("{}: {}", one.step, one.what)));
+        let others = one.rung.iter().filter(|number| known.view.extension(tenant, number).is_none());
+        steps.extend(
+            others.filter_map(|number| Some(("target", rings_nobody(known, tenant, caller, number)?))),
+        );
+    }
+    Outcome::Flow(route.to.name.clone())
+}
+
+/// Why no phone rings at a number that a callflow calls, if none does.
+fn rings_nobody(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, number: &str) -> Option<String> {
+    match decide(known, tenant, caller, number) {
+        Ok(Route { to, place, .. }) => place
+            .map(|_| format!("{number} leads on to {}: explain a call to {number} for the rest", to.name)),
+        Err(cause) => Some(format!("{number} is refused: {}", refusal::answer_for(cause).metric)),
+    }
+}
+
+fn tell_money(
+    known: &Known<'_>,
+    steps: &mut Vec<(&'static str, String)>,
+    tenant: TenantId,
+    from: &str,
+    number: &str,
+) {
+    if !rating::may_call(known, tenant, from, number) {
+        steps.push(("extension", format!("{from} may not call such numbers, by its `allow`")));
+    }
+    let Some((config, terms)) =
+        known.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
+    else {
+        return steps.push(("price", "the tenant has no account: its calls are not charged".to_owned()));
+    };
+    if let Some(block) = known.view.block_of(tenant, from) {
+        let why = block.why.words();
+        steps.push(("block", format!("{from} is blocked: {why}")));
+    }
+    let price = rating::of(known, config, &terms.rate_deck, number).ok().flatten();
+    let class = rating::class(config, price.as_ref(), number);
+    let allowed = if terms.allow.contains(&class) { "allowed" } else { "not allowed" };
+    steps.push(("class", format!("{class}: {allowed}")));
+    steps.push((
+        "price",
+        match price {
+            Some(price) => {
+                let rate = &price.rate;
+                format!(
+                    "{} {} a minute, {} for the connection, {} at least, counted {} (rate deck {}, {})",
+                    price.currency,
+                    rate.per_minute,
+                    rate.connect,
+                    rate.minimum,
+                    rate.increments,
+                    terms.rate_deck,
+                    rate.prefix
+                )
+            }
+            None => format!("rate deck {} has none for it", terms.rate_deck),
+        },
+    ));
+    let free_s = known.view.free_left(tenant, class);
+    if free_s > 0 {
+        steps.push(("free", format!("{free_s} s of the plan's free minutes are left, and count first")));
+    }
+    if let Some(by) = known.view.reseller(tenant) {
+        steps.push((
+            "reseller",
+            format!("{} pays too, and can spend {} now", config.reseller, known.view.left(by, WHOLE_TENANT)),
+        ));
+    }
+    let left = known.view.left(tenant, from);
+    steps.push(match known.view.capped(tenant) {
+        Some(cap) if cap <= left => {
+            ("cap", format!("{left} can be spent now, because the provider's own spend cap leaves no more"))
+        }
+        _ => ("credit", format!("{left} can be spent now, with balance, credit and spend limits")),
+    });
+}
+
+fn tell_carriers(
+    known: &Known<'_>,
+    steps: &mut Vec<(&'static str, String)>,
+    tenant: TenantId,
+    from: &str,
+    number: &str,
+) {
+    if let Some((owner, _)) = known.view.outside_number(number) {
+        let name = known.view.tenant(owner).map_or("", |owner| owner.name.as_str());
+        return steps.push(("carrier", format!("none: the number is that of tenant {name} here")));
+    }
+    let charge = rating::charge(known, tenant, from, number).ok().flatten();
+    let mut offers = trunks::offers(known, tenant, number, charge.as_ref());
+    offers.sort_by_key(|offer| trunks::trouble(known, offer.trunk).is_some());
+    for Offer { trunk, cost, refused, .. } in offers {
+        let cost = cost.map_or_else(
+            || "costs nobody knows what".to_owned(),
+            |(currency, Money(micros))| format!("costs {currency} {} for three minutes", Money(micros)),
+        );
+        let demotion = known.view.demotion_of(&trunk.name, known.now.cluster).map(|demotion| demotion.why);
+        let why = match refused {
+            Some(NotTaken::Full) => ", and all its channels are taken",
+            Some(NotTaken::Closed) => ", and takes no calls at this hour",
+            Some(NotTaken::NoPrice) => ", because its rate deck has no price for the number",
+            Some(NotTaken::BelowCost) => {
+                ", and a minute, three minutes or an hour by it cost more than the tenant pays"
+            }
+            None => match (demotion, trunks::trouble(known, trunk)) {
+                (Some(why), _) => &format!(", and {} now: others come first", why.words()),
+                (None, Some(trouble)) => &format!(", and {trouble}: others come first at this node"),
+                (None, None) => "",
+            },
+        };
+        steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));
+    }
+}

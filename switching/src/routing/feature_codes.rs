@@ -1,0 +1,190 @@
+//! What extensions dial for what the switch does itself, and calls that somebody takes over so: one that rings at a colleague's, one that
+//! was parked, or his own from another phone.
+
+use tandem_callflow::{Forwarded, Setting};
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::uri::Uri;
+use tandem_state::config::{Extension, VOICEMAIL};
+use tandem_state::{Call, Cause, LegDirection, LegId, Party, State, TenantId};
+
+use crate::call::Place;
+use crate::features::linked_calls;
+use crate::requests::authentication::claimed;
+use crate::routing::{NoRoute, Route};
+
+/// A code that was dialled.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Code<'a> {
+    /// `*97`: the messages in one's own voicemail.
+    Messages,
+    /// `*8`: the call that rings at somebody of one's own group; `**102`: the one that rings there.
+    PickUp(Option<&'a str>),
+    /// `*40`: his own call goes on here, and no more at the phone where he talked.
+    Move,
+    /// `*80102`: the phones of 102 answer by themselves.
+    Intercom(&'a str),
+    /// What somebody changes for himself: `*41` do not disturb; `*42`, `*43`, `*44` and `*47` with a number behind where his calls go always,
+    /// when he is busy, does not answer or has no phone, and without one that they stay; `*45` pause for queues, `*46` leave them; `*48` callers
+    /// without a number, `*49` a second call; `*60730` a wake-up call at 07:30, and `*6` none any more.
+    Set(Setting),
+    /// `*0101`: who dials it is 101, and sits here from now on; `*0`: he leaves.
+    Sit(&'a str),
+    /// `*3101`: a supervisor hears the call of this extension.
+    Supervise(&'a str),
+    /// `*51`: a place where calls wait. Who transfers one there parks it, and who dials it has it.
+    Park(&'a str),
+}
+
+/// The code in what was dialled.
+pub(crate) fn read(dialled: &str) -> Option<Code<'_>> {
+    let is_number = |text: &&str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
+    match dialled {
+        "*97" => Some(Code::Messages),
+        "*0" => Some(Code::Sit("")),
+        "*8" => Some(Code::PickUp(None)),
+        "*40" => Some(Code::Move),
+        "*41" => Some(Code::Set(Setting::DoNotDisturb)),
+        "*45" => Some(Code::Set(Setting::Pause)),
+        "*46" => Some(Code::Set(Setting::LogIn)),
+        "*48" => Some(Code::Set(Setting::Anonymous)),
+        "*49" => Some(Code::Set(Setting::CallWaiting)),
+        "*6" => Some(Code::Set(Setting::WakeUp(String::new()))),
+        _ => {
+            let other = dialled.strip_prefix("**").filter(is_number).map(|number| Code::PickUp(Some(number)));
+            let intercom = || dialled.strip_prefix("*80").filter(is_number).map(Code::Intercom);
+            let sits = || dialled.strip_prefix("*0").filter(is_number).map(Code::Sit);
+            let supervised = || dialled.strip_prefix("*3").filter(is_number).map(Code::Supervise);
+            let place = || dialled.strip_prefix("*5").filter(is_number).filter(|place| place.len() <= 2);
+            other
+                .or_else(intercom)
+                .or_else(sits)
+                .or_else(supervised)
+                .or_else(|| place().map(|_| Code::Park(dialled)))
+                .or_else(|| {
+                    forward(dialled).or_else(|| wake_up(dialled)).or_else(|| listed(dialled)).map(Code::Set)
+                })
+        }
+    }
+}
+
+/// `*60730`: he wants to be called at 07:30.
+fn wake_up(dialled: &str) -> Option<Setting> {
+    let time = dialled.strip_prefix("*6").filter(|time| time.bytes().all(|b| b.is_ascii_digit()))?;
+    let (hours, minutes) = time.split_at_checked(2).filter(|(_, minutes)| minutes.len() == 2)?;
+    (hours < "24" && minutes < "60").then(|| Setting::WakeUp(format!("{hours}:{minutes}")))
+}
+
+/// `*48102`: 102 is refused, or is no longer. `*71*102`: speed dial 1 is 102; `*71*`: there is none.
+fn listed(dialled: &str) -> Option<Setting> {
+    let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit() || b == b'+');
+    if let Some(number) = dialled.strip_prefix("*48") {
+        return is_number(number).then(|| Setting::Refuse(number.to_owned()));
+    }
+    let (key, to) = dialled.strip_prefix("*7")?.split_once('*')?;
+    (is_number(key) && is_number(to)).then(|| Setting::SpeedDial { key: key.to_owned(), to: to.to_owned() })
+}
+
+/// Where calls go from now on.
+fn forward(dialled: &str) -> Option<Setting> {
+    let (code, to) = dialled.split_at_checked(3)?;
+    let when = match code {
+        "*42" => Forwarded::Always,
+        "*43" => Forwarded::Busy,
+        "*44" => Forwarded::NoAnswer,
+        "*47" => Forwarded::Unreachable,
+        _ => return None,
+    };
+    let is_number = to.bytes().all(|b| b.is_ascii_digit() || b == b'+');
+    let to = if to == "*97" { VOICEMAIL } else { to };
+    (is_number || to == VOICEMAIL).then(|| Setting::Forward { when, to: to.to_owned() })
+}
+
+/// What `*71` stands for: the first speed dial of who dials it.
+pub(crate) fn speed_dial<'a>(state: &'a State, tenant: TenantId, by: &str, dialled: &str) -> Option<&'a str> {
+    let key = dialled.strip_prefix("*7")?;
+    Some(state.extension(tenant, by)?.speed_dials.get(key)?)
+}
+
+/// A call that somebody takes.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Taken<'a> {
+    /// Which.
+    pub(crate) call: &'a Call,
+    /// Who leaves it to him, where two talk.
+    pub(crate) instead_of: Option<LegId>,
+}
+
+/// The call that an extension takes by this code; of several the one that began first. `None`: nobody waits there.
+pub(crate) fn wanted<'a>(state: &'a State, tenant: TenantId, by: &str, code: Code<'_>) -> Option<Taken<'a>> {
+    let group_of =
+        |number: &str| state.extension(tenant, number).map(|extension: &Extension| extension.group.as_str());
+    let own = group_of(by).filter(|group| !group.is_empty());
+    let is_meant = |number: &str| match code {
+        Code::PickUp(Some(other)) => number == other,
+        Code::PickUp(None) => number != by && own.is_some() && group_of(number) == own,
+        _ => false,
+    };
+    let rings = |call: &&Call| {
+        let legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
+        let mut ringing = legs.filter(|leg| leg.direction == LegDirection::Out && leg.answered.is_none());
+        ringing.any(|leg| is_meant(&leg.party.number))
+    };
+    let calls = || state.calls.active.values().filter(|call| call.tenant == tenant);
+    let whole = |call| Taken { call, instead_of: None };
+    match code {
+        Code::Park(place) => calls().find(|call| Place::is_parked_at(&call.program, place)).map(whole),
+        Code::PickUp(_) => calls().filter(rings).min_by_key(|call| call.start).map(whole),
+        // Whom he keeps waiting may wait on.
+        Code::Move => linked_calls::talks(state, tenant, by)
+            .max_by_key(|(_, leg)| (!leg.held, leg.answered))
+            .map(|(call, leg)| Taken { call, instead_of: Some(leg.id) }),
+        Code::Messages | Code::Set(_) | Code::Supervise(_) | Code::Intercom(_) | Code::Sit(_) => None,
+    }
+}
+
+/// The call that an INVITE is to take, for it goes to the node that has that. Only who shows a proof is looked after: it is judged there.
+pub(crate) fn wanted_by<'a>(state: &'a State, invite: &Message) -> Option<&'a Call> {
+    let uri = Uri::parse(invite.request_uri()).ok()?;
+    let dialled = uri.number().filter(|number| number.starts_with('*'))?;
+    invite.header(Header::Authorization).or_else(|| invite.header(Header::ProxyAuthorization))?;
+    let (tenant, by) = claimed(state, invite)?;
+    Some(wanted(state, tenant, &by, read(&dialled)?)?.call)
+}
+
+/// Where a call is parked that `by` transfers there.
+pub(crate) fn park(state: &State, tenant: TenantId, by: &Party, place: &str) -> Result<Route, NoRoute> {
+    let to = Party { number: place.to_owned(), name: "Parked".to_owned() };
+    if wanted(state, tenant, &by.number, Code::Park(place)).is_some() {
+        return Err(NoRoute { to, cause: Cause::Busy });
+    }
+    Ok(Route::served(to, Place::parked(place, &by.number)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_code_is_told_from_a_number() {
+        assert_eq!(read("*97"), Some(Code::Messages));
+        assert_eq!(read("*8"), Some(Code::PickUp(None)));
+        assert_eq!(read("*45"), Some(Code::Set(Setting::Pause)));
+        assert_eq!([read("*0101"), read("*0")], [Some(Code::Sit("101")), Some(Code::Sit(""))]);
+        assert_eq!([read("*40"), read("*80102")], [Some(Code::Move), Some(Code::Intercom("102"))]);
+        let forward = |to: &str| Some(Code::Set(Setting::Forward { when: Forwarded::Busy, to: to.into() }));
+        assert_eq!(
+            [read("*43102"), read("*43"), read("*43*97")],
+            [forward("102"), forward(""), forward("voicemail")]
+        );
+        let wake_up = |at: &str| Some(Code::Set(Setting::WakeUp(at.into())));
+        assert_eq!([read("*60730"), read("*6")], [wake_up("07:30"), wake_up("")]);
+        assert_eq!([read("*62400"), read("*6073"), read("*61260")], [None, None, None]);
+        assert_eq!(read("**102"), Some(Code::PickUp(Some("102"))));
+        assert_eq!(read("*51"), Some(Code::Park("*51")));
+        assert_eq!(read("*512"), Some(Code::Park("*512")));
+        for other in ["101", "*", "**", "**x", "*5", "*5123", "*9", "*80", "*71", "8", "+44"] {
+            assert_eq!(read(other), None, "{other}");
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Telephone systems of customers: where they are reached, how many calls they may have, and who calls from there.
+
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::name_addr::NameAddr;
+use tandem_sip::uri::Uri;
+use tandem_state::config::{Extension, Kind, Number, NumberTarget, Pbx};
+use tandem_state::{Flow, Party, State, TenantId, Transport};
+
+use crate::requests::authentication::User;
+use crate::routing::{self, Here, Target};
+
+/// Who calls from the address of a PBX, which is its proof.
+pub(crate) fn caller(view: &State, flow: &Flow) -> Option<User> {
+    let claim = (Kind::Extension, flow.remote.to_string());
+    let (tenant, number) = view.index.claims.get(&claim).filter(|_| flow.transport == Transport::Udp)?;
+    let (config, extension) = (view.tenant(*tenant)?, view.extension(*tenant, number)?);
+    let party = Party { number: extension.number.clone(), name: extension.name.clone() };
+    Some(User { tenant: *tenant, domain: config.domain.clone(), party })
+}
+
+/// The number that a PBX says it is, if that leads to it. Others show what the switch knows of them.
+pub(crate) fn says(view: &State, tenant: TenantId, extension: &str, invite: &Message) -> Option<String> {
+    view.extension(tenant, extension)?.pbx.as_ref()?;
+    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
+    let uri = asserted.map_or_else(|| invite.from().uri.to_owned(), |value| value.uri.to_owned());
+    let number = Uri::parse(&uri).ok()?.number()?.into_owned();
+    let rules = view.tenant(tenant)?.dial_rules.as_ref();
+    let spellings = [routing::e164(rules, &number), Some(format!("+{number}")), Some(number)];
+    spellings.into_iter().flatten().find(|number| leads_to(view, tenant, number, extension))
+}
+
+fn leads_to(view: &State, tenant: TenantId, number: &str, extension: &str) -> bool {
+    let number = view.find::<Number>(tenant, number);
+    number.is_some_and(|number| matches!(&number.to, NumberTarget::Extension(to) if to == extension))
+}
+
+/// How a PBX is reached for a call to one of its numbers, which it is told of in the request URI.
+pub(crate) fn targets(
+    view: &State,
+    here: &Here,
+    (tenant, extension, pbx): (TenantId, &Extension, &Pbx),
+    called: &str,
+    registered: Vec<Target>,
+) -> Vec<Target> {
+    if view.is_full(tenant, extension, None) {
+        return Vec::new();
+    }
+    let called = if leads_to(view, tenant, called, &extension.number) { called } else { &extension.number };
+    let mut targets = match pbx.listens_at() {
+        None => registered,
+        Some(remote) => {
+            let local = here.udp.iter().find(|local| local.is_ipv4() == remote.is_ipv4());
+            let flow = local.map(|local| Flow {
+                node: here.node,
+                transport: Transport::Udp,
+                local: *local,
+                remote,
+                connection: 0,
+            });
+            let target = flow.map(|flow| {
+                let sent_by = routing::sent_by(view, &flow);
+                let contact = format!("sip:{}@{remote}", extension.number);
+                Target { srtp: extension.srtp, ..Target::by(flow, sent_by, contact) }
+            });
+            target.into_iter().collect()
+        }
+    };
+    for target in &mut targets {
+        target.is_counted = pbx.channels.is_some();
+        target.next.iter_mut().for_each(|next| next.is_counted = pbx.channels.is_some());
+        let others = target.next.iter_mut().map(|next| &mut next.contact);
+        std::iter::once(&mut target.contact)
+            .chain(others)
+            .for_each(|contact| *contact = named(contact, called));
+    }
+    targets
+}
+
+/// A Contact with another user.
+fn named(contact: &str, user: &str) -> String {
+    let Some((scheme, rest)) = contact.split_once(':') else { return contact.to_owned() };
+    let host = rest.split_once('@').map_or(rest, |(_, host)| host);
+    format!("{scheme}:{user}@{host}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture;
+    use crate::routing::route;
+    use tandem_state::Command;
+    use tandem_state::config::ConfigChange;
+
+    const ACME: TenantId = TenantId(1);
+
+    /// acme's 102 is a PBX at an address, to which a number leads.
+    fn state(pbx: Pbx) -> State {
+        let mut state = fixture::state();
+        state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+        let known = state.extension(ACME, "102").unwrap().clone();
+        let to = NumberTarget::Extension("102".into());
+        let changes = vec![
+            ConfigChange::put("acme", Extension { pbx: Some(Box::new(pbx)), ..known }),
+            ConfigChange::put("acme", Number { number: "+442075866660".into(), to }),
+        ];
+        fixture::apply(&mut state, 2_000, Command::Configure { changes });
+        state
+    }
+
+    fn at_an_address() -> Pbx {
+        Pbx { address: "203.0.113.7:5060".into(), ..Pbx::default() }
+    }
+
+    #[test]
+    fn a_pbx_is_told_which_of_its_numbers_is_called_and_needs_no_password() {
+        let state = state(at_an_address());
+        let here = fixture::Node::default().here;
+        let contact = |dialled: &str| {
+            route(&state, &here, ACME, "", dialled).map(|route| route.targets[0].contact.clone()).unwrap()
+        };
+        assert_eq!(contact("+442075866660"), "sip:+442075866660@203.0.113.7:5060");
+        assert_eq!(contact("102"), "sip:102@203.0.113.7:5060");
+        let from = |remote: &str| Flow {
+            node: here.node,
+            transport: Transport::Udp,
+            local: here.udp[0],
+            remote: remote.parse().unwrap(),
+            connection: 0,
+        };
+        let who = |remote: &str| caller(&state, &from(remote)).map(|user| user.party.number);
+        assert_eq!([who("203.0.113.7:5060"), who("203.0.113.7:5062")], [Some("102".to_owned()), None]);
+        assert_eq!(named("sip:x@a;line=1", "7"), "sip:7@a;line=1");
+    }
+
+    #[test]
+    fn calls_of_a_pbx_that_is_down_go_to_the_number_that_it_names() {
+        let mut pbx = at_an_address();
+        pbx.when_down = "+447700900123".into();
+        let route = route(&state(pbx), &fixture::Node::default().here, ACME, "", "+442075866660").unwrap();
+        assert!(route.place.is_some() && route.targets.is_empty(), "{route:?}");
+        assert_eq!(route.to.number, "+442075866660");
+    }
+}

@@ -1,0 +1,287 @@
+//! What calls cost: the tenant who makes them or has the number that is called, and the provider who hands them to a carrier.
+
+use std::sync::Arc;
+
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan};
+use tandem_callflow::step::Schedule;
+use tandem_state::billing::money::{Money, Tariff};
+use tandem_state::billing::rates::Rates;
+use tandem_state::config::{Markup, Rate, RateDeck, Tenant, Terms};
+use tandem_state::{
+    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, Resold, STRETCH_S, TenantId, Turn, WHOLE_TENANT,
+};
+
+use crate::context::Known;
+use crate::refusal;
+
+/// A rate as it is at the hour at which a call begins. The default is free of charge.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Price {
+    deck: String,
+    pub(crate) rate: Rate,
+    /// Since when that version of the price list is in force.
+    pub(crate) since: ClusterTime,
+    /// What a minute costs later.
+    pub(crate) turns: Vec<Turn>,
+    pub(crate) currency: String,
+}
+
+impl Price {
+    fn charged(self, class: NumberClass, paid_s: u32) -> Charge {
+        let Price { deck, rate, since, turns, .. } = self;
+        Charge {
+            deck,
+            tariff: rate.tariff(),
+            prefix: rate.prefix,
+            paid_s,
+            class,
+            since,
+            turns,
+            free_s: 0,
+            resold: None,
+        }
+    }
+}
+
+/// Price lists that a node has read.
+pub type PriceList = Arc<Rates>;
+
+/// What a call by somebody of a tenant to this number of outside costs, with its first stretch; `None`: nothing. The number is in E.164 form,
+/// and no emergency one.
+pub(crate) fn charge(
+    known: &Known<'_>,
+    tenant: TenantId,
+    caller: &str,
+    number: &str,
+) -> Result<Option<Charge>, Cause> {
+    let Some((config, terms)) =
+        known.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
+    else {
+        return Ok(None);
+    };
+    if known.view.block_of(tenant, caller).is_some() {
+        return Err(Cause::ExtensionBlocked);
+    }
+    let (price, class) = allowed(known, config, terms, number)?;
+    let wholesale = |by| {
+        let terms = terms_of(known, by).ok_or(Cause::NoRate)?;
+        let (price, class) = allowed(known, config, terms, number)?;
+        Ok(resold(known, by, price, class))
+    };
+    let resold = known.view.reseller(tenant).map(wholesale).transpose()?;
+    Ok(Some(first_stretch(known, tenant, known.view.left(tenant, caller), price, class, resold)))
+}
+
+/// What a tenant pays for a call that a carrier brings to this number of its own; `None`: nothing, nor does its reseller.
+pub(crate) fn inbound(known: &Known<'_>, tenant: TenantId, number: &str) -> Result<Option<Charge>, Cause> {
+    let Some(config) = known.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
+    let price = |payer: TenantId| inbound_price(known, config, payer, number, known.now.cluster);
+    let reseller = known.view.reseller(tenant);
+    let (own, wholesale) = (price(tenant)?, reseller.map_or(Ok(None), price)?);
+    if own.is_none() && wholesale.is_none() {
+        return Ok(None);
+    }
+    let resold = reseller.map(|by| resold(known, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
+    // A forward to outside needs its share of the last money.
+    let funds = Money(known.view.left(tenant, WHOLE_TENANT).0 / 2);
+    let charge = first_stretch(known, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
+    // A flood of calls that nobody pays for opens no media sessions.
+    let refused = known.view.refuses(tenant, WHOLE_TENANT, &charge, known.now.cluster);
+    refused.map_or(Ok(Some(charge)), |refused| Err(refusal::cause_of_refusal(&refused)))
+}
+
+fn inbound_price(
+    known: &Known<'_>,
+    tenant: &Tenant,
+    payer: TenantId,
+    number: &str,
+    begins: ClusterTime,
+) -> Result<Option<Price>, Cause> {
+    let deck = terms_of(known, payer).and_then(|terms| terms.inbound_rate_deck.as_deref());
+    deck.map_or(Ok(None), |deck| of_call(known, tenant, deck, number, begins))
+}
+
+fn terms_of<'a>(known: &Known<'a>, payer: TenantId) -> Option<&'a Terms> {
+    known.view.tenant(payer)?.account.as_deref()
+}
+
+/// The price of a number that these terms allow, by the tenant's clock.
+fn allowed(
+    known: &Known<'_>,
+    tenant: &Tenant,
+    terms: &Terms,
+    number: &str,
+) -> Result<(Price, NumberClass), Cause> {
+    let price = of(known, tenant, &terms.rate_deck, number)?;
+    let class = class(tenant, price.as_ref(), number);
+    if !terms.allow.contains(&class) {
+        return Err(Cause::ClassNotAllowed);
+    }
+    Ok((price.ok_or(Cause::NoRate)?, class))
+}
+
+/// As much of a stretch as free minutes and the funds of each level pay for.
+fn first_stretch(
+    known: &Known<'_>,
+    tenant: TenantId,
+    funds: Money,
+    price: Price,
+    class: NumberClass,
+    resold: Option<Resold>,
+) -> Charge {
+    let tariff = price.rate.tariff();
+    let free_s = known.view.free_left(tenant, class).min(STRETCH_S);
+    let paid_s = match (free_s, tariff.lasts(funds, STRETCH_S)) {
+        (0, Some(paid_s)) => paid_s,
+        // Who can't pay the least hears that from the log.
+        (0, None) => tariff.increments.first_s,
+        (STRETCH_S, _) => STRETCH_S,
+        (free_s, _) => {
+            let tariff = Tariff { connect: Money(0), minimum: Money(0), ..tariff };
+            free_s + tariff.lasts(funds, STRETCH_S - free_s).unwrap_or(0)
+        }
+    };
+    let above = resold.as_ref().map_or(u32::MAX, |resold| resold.charge.paid_s);
+    let paid_s = paid_s.min(above.max(tariff.increments.first_s));
+    Charge { free_s, resold: resold.map(Box::new), ..price.charged(class, paid_s) }
+}
+
+/// What a call of his tenant costs a reseller.
+fn resold(known: &Known<'_>, by: TenantId, price: Price, class: NumberClass) -> Resold {
+    let tariff = price.rate.tariff();
+    let paid_s =
+        tariff.lasts(known.view.left(by, WHOLE_TENANT), STRETCH_S).unwrap_or(tariff.increments.first_s);
+    Resold { by, charge: price.charged(class, paid_s), cost: None }
+}
+
+/// Whether an extension may call this number of outside, as far as its tenant has said; what the tenant may is another matter.
+pub(crate) fn may_call(known: &Known<'_>, tenant: TenantId, caller: &str, number: &str) -> bool {
+    let allow = known.view.extension(tenant, caller).and_then(|extension| extension.allow.as_ref());
+    let Some((allow, config)) = allow.zip(known.view.tenant(tenant)) else { return true };
+    let deck = config.account.as_deref().map(|terms| terms.rate_deck.as_str());
+    let price = deck.and_then(|deck| of(known, config, deck, number).ok()?);
+    allow.contains(&class(config, price.as_ref(), number))
+}
+
+/// What kind of number it is for a tenant who has this price for it.
+pub(crate) fn class(tenant: &Tenant, price: Option<&Price>, number: &str) -> NumberClass {
+    let home = tenant.dial_rules.as_ref().map_or("", |rules| rules.country.as_str());
+    NumberClass::of(number, price.map(|price| &price.rate), home)
+}
+
+/// The price of a number by a rate deck, and by the clock of a tenant. An error: this node has not read the list yet.
+pub(crate) fn of(
+    known: &Known<'_>,
+    tenant: &Tenant,
+    deck: &str,
+    number: &str,
+) -> Result<Option<Price>, Cause> {
+    of_call(known, tenant, deck, number, known.now.cluster)
+}
+
+/// What answered talk costs by the price lists of now, at each level: what a CDR has can be put right by that. `None`: one of them has no
+/// price for the number any more.
+pub fn anew(known: &Known<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+    let (config, charge, answer) = (known.view.tenant(cdr.tenant)?, cdr.charge.as_ref()?, cdr.answer?);
+    let seconds = cdr.billed_s.min(charge.paid_s);
+    let own = std::iter::once((cdr.tenant, charge.free_s));
+    let levels = own.chain(charge.levels().map(|level| (level.by, 0)));
+    let cost = |(payer, free_s): (TenantId, u32)| {
+        let number = &cdr.to.number;
+        let price = match charge.is_inbound() {
+            true => inbound_price(known, config, payer, number, answer).ok()?.unwrap_or_default(),
+            false => of_call(known, config, &terms_of(known, payer)?.rate_deck, number, answer).ok()??,
+        };
+        let (tariff, turns) = (price.rate.tariff(), price.turns);
+        let charge = Charge { tariff, turns, free_s, resold: None, ..charge.clone() };
+        Some((payer, charge.price(answer, seconds)?))
+    };
+    levels.map(cost).collect()
+}
+
+/// The same for a call that begins then.
+fn of_call(
+    known: &Known<'_>,
+    tenant: &Tenant,
+    deck: &str,
+    number: &str,
+    begins: ClusterTime,
+) -> Result<Option<Price>, Cause> {
+    let Some(config) = known.view.find::<RateDeck>(TenantId::PROVIDER, deck) else { return Ok(None) };
+    let own = in_force(known, config, number)?;
+    let sold = match &config.markup {
+        Some(markup) => marked_up(known, markup, number)?,
+        None => None,
+    };
+    // Of two prefixes that are as long the deck's own one counts.
+    let both = [sold, own.map(|(rate, since)| (rate, since, config))].into_iter().flatten();
+    let Some((mut rate, since, of)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
+        return Ok(None);
+    };
+    let hours = of.peak.as_ref().zip(rate.off_peak);
+    let turns = hours.map(|(peak, off_peak)| by_the_hour(begins, tenant, peak, &mut rate, off_peak));
+    let currency = config.currency.clone();
+    Ok(Some(Price { deck: deck.to_owned(), rate, since, turns: turns.unwrap_or_default(), currency }))
+}
+
+/// The price of the deck on which another one is, and that deck: its peak hours count.
+fn marked_up<'a>(
+    known: &Known<'a>,
+    markup: &Markup,
+    number: &str,
+) -> Result<Option<(Rate, ClusterTime, &'a RateDeck)>, Cause> {
+    let Some(on) = known.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on) else { return Ok(None) };
+    Ok(in_force(known, on, number)?.map(|(rate, since)| (markup.applied(rate), since, on)))
+}
+
+/// Of an imported list, the latest that has begun and that this node has; else that of the configuration.
+fn in_force(known: &Known<'_>, deck: &RateDeck, number: &str) -> Result<Option<(Rate, ClusterTime)>, Cause> {
+    let mut begun =
+        known.view.rate_tables(&deck.name).filter(|table| table.since <= known.now.cluster).peekable();
+    if begun.peek().is_none() {
+        return Ok(deck.rate(number).map(|rate| (rate.clone(), ClusterTime(0))));
+    }
+    let at_hand = begun.find_map(|table| Some((known.around.price_list(table.file)?, table.since)));
+    match at_hand {
+        Some((list, since)) => Ok(list.rate(number).map(|rate| (rate, since))),
+        None if deck.rates.is_empty() => Err(Cause::Internal),
+        None => Ok(deck.rate(number).map(|rate| (rate.clone(), ClusterTime(0)))),
+    }
+}
+
+/// Whether it is open now, by the clock of a tenant.
+pub(crate) fn is_open(known: &Known<'_>, tenant: &Tenant, hours: &Schedule) -> bool {
+    let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
+    let now = i64::try_from(known.now.cluster.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    now.is_none_or(|now| hours.is_open_at(zone.to_datetime(now)))
+}
+
+/// Sets the price of the hour, and says what follows within two days.
+fn by_the_hour(
+    begins: ClusterTime,
+    tenant: &Tenant,
+    peak: &Schedule,
+    rate: &mut Rate,
+    off_peak: Money,
+) -> Vec<Turn> {
+    let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
+    let now = i64::try_from(begins.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let Some((now, until)) = now.and_then(|now| Some((now, now.checked_add(48.hours()).ok()?))) else {
+        return Vec::new();
+    };
+    let prices = [off_peak, rate.per_minute];
+    let price_when = |is_peak: bool| if is_peak { prices[1] } else { prices[0] };
+    rate.per_minute = price_when(peak.is_open_at(zone.to_datetime(now)));
+    let turns = peak.turns(&zone, now, until).into_iter();
+    let turn = |(at, is_peak): (Timestamp, bool)| {
+        let at = ClusterTime(u64::try_from(at.as_millisecond()).ok()?);
+        Some(Turn { at, per_minute: price_when(is_peak) })
+    };
+    turns.filter_map(turn).collect()
+}
+
+/// Which files of price lists a node needs.
+pub fn lists(view: &tandem_state::State) -> impl Iterator<Item = FileHash> {
+    view.config.rate_tables.values().map(|table| table.file)
+}

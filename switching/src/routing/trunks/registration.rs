@@ -1,0 +1,151 @@
+//! The switch registers at a carrier that wants that, as a phone does here (RFC 3261 section 10). One node does it at a time.
+
+use std::net::SocketAddr;
+
+use tandem_sip::build::RequestBuilder;
+use tandem_sip::digest::{Algorithm, ClientAnswer, ServerChallenge, ha1_md5, ha1_sha256};
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::name_addr::NameAddr;
+use tandem_state::Flow;
+use tandem_state::config::{Login, Trunk};
+
+use super::{flow, hops};
+use crate::context::Known;
+use crate::endpoint::dialog::DialogId;
+use crate::endpoint::transport::in_sip;
+use crate::routing;
+
+/// A registration at one carrier.
+#[derive(Debug, Clone)]
+pub struct SignUp {
+    /// By which its answers are known.
+    pub dialog: DialogId,
+    cseq: u32,
+    challenge: Option<(String, bool)>,
+    /// Proofs that were given since the last answer that was none.
+    proofs: u32,
+    /// Addresses that were asked and said nothing, or 5xx; the latest last. Others come before them.
+    in_vain: Vec<SocketAddr>,
+    /// The address that was asked last. The registration stays there while it answers.
+    asked: Option<SocketAddr>,
+}
+
+/// What a carrier says.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Said {
+    /// It wants a proof: ask again.
+    Prove,
+    /// For so many seconds.
+    Registered(u64),
+    /// Not.
+    Refused(u16),
+}
+
+/// So long a registration is asked for: when its node dies, another one takes its place sooner.
+const EXPIRES_S: u64 = 300;
+
+impl SignUp {
+    /// The first one of a node.
+    pub fn begin(known: &Known<'_>) -> SignUp {
+        SignUp {
+            dialog: DialogId::from(known.draw_leg()),
+            cseq: 0,
+            challenge: None,
+            proofs: 0,
+            in_vain: Vec::new(),
+            asked: None,
+        }
+    }
+
+    /// The next REGISTER; `is_end`: calls come here no more.
+    pub fn request(
+        &mut self,
+        known: &Known<'_>,
+        trunk: &Trunk,
+        is_end: bool,
+        product: &str,
+    ) -> Option<(Message, Flow)> {
+        let (auth, mut ways) = (trunk.auth.as_ref()?, hops(known, trunk));
+        let failed = |address| self.in_vain.iter().position(|one| *one == address);
+        ways.sort_by_key(|(_, hop)| {
+            (failed(hop.address), self.asked != Some(hop.address), known.around.is_avoided(hop.address))
+        });
+        let (host, flow) =
+            ways.iter().find_map(|(proxy, hop)| Some((proxy.uri_host(), flow(known, *hop, proxy.host)?)))?;
+        self.in_vain.retain(|one| *one != flow.remote && ways.iter().any(|(_, hop)| hop.address == *one));
+        self.in_vain.push(flow.remote);
+        self.asked = Some(flow.remote);
+        let (sent_by, uri, user) =
+            (routing::sent_by(known.view, &flow), format!("sip:{host}"), &auth.username);
+        self.cseq += 1;
+        let who = format!("<sip:{user}@{host}>");
+        let proof = self.proof(auth, &uri);
+        let expires_s = if is_end { 0 } else { EXPIRES_S };
+        let message = RequestBuilder::new(Method::Register, &uri)
+            .via(in_sip(flow.transport).name(), &sent_by, &self.dialog.branch(self.cseq, ""))
+            .max_forwards(70)
+            .dialog_headers(&format!("{who};tag={}", self.dialog), &who, &self.dialog.to_string(), self.cseq)
+            .header(Header::Contact, &format!("<sip:{user}@{sent_by}>"))
+            .header(Header::Expires, &expires_s.to_string())
+            .header(Header::UserAgent, product);
+        let message = match &proof {
+            Some((header, value)) => message.header(*header, value),
+            None => message,
+        };
+        Some((message.build().ok()?, flow))
+    }
+
+    /// The address that was asked last has not served yet, and another one has not failed: that need not wait long.
+    pub fn has_backup(&self, known: &Known<'_>, trunk: &Trunk) -> bool {
+        let is_open = self.asked.is_some_and(|asked| self.in_vain.contains(&asked));
+        is_open && hops(known, trunk).iter().any(|(_, hop)| !self.in_vain.contains(&hop.address))
+    }
+
+    fn proof(&mut self, auth: &Login, uri: &str) -> Option<(Header<'static>, String)> {
+        let (value, by_proxy) = self.challenge.as_ref()?;
+        let challenge = ServerChallenge::parse(value).ok()?;
+        let ha1 = match challenge.algorithm {
+            Algorithm::Md5 => ha1_md5,
+            Algorithm::Sha256 => ha1_sha256,
+        };
+        let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
+        let (cnonce, nc) = (format!("{:08x}", self.cseq), 1);
+        let client = ClientAnswer { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc };
+        let header = if *by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
+        let answer = challenge.answer(client, Method::Register.as_str(), uri);
+        // A nonce is used once: the next request is challenged again.
+        self.challenge = None;
+        Some((header, answer))
+    }
+
+    /// `None`: it says nothing yet, or answers an earlier request.
+    pub fn answered(&mut self, answer: &Message) -> Option<Said> {
+        let status = answer.status().filter(|status| *status >= 200)?;
+        if answer.cseq().number != self.cseq {
+            return None;
+        }
+        if status < 500 {
+            self.in_vain.retain(|one| Some(*one) != self.asked);
+        }
+        let by_proxy = status == 407;
+        let asked = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
+        let known = |value: &&str| ServerChallenge::parse(value).is_ok();
+        let challenge = answer.headers(asked).find(known).filter(|_| matches!(status, 401 | 407));
+        if let Some(challenge) = challenge.filter(|_| self.proofs == 0) {
+            self.challenge = Some((challenge.to_owned(), by_proxy));
+            self.proofs = 1;
+            return Some(Said::Prove);
+        }
+        self.proofs = 0;
+        if status >= 300 {
+            return Some(Said::Refused(status));
+        }
+        let said = answer.header(Header::Expires).and_then(|said| said.trim().parse().ok());
+        let of_contact = answer
+            .headers(Header::Contact)
+            .filter_map(|contact| NameAddr::parse(contact).ok()?.param("expires")?.parse::<u64>().ok());
+        Some(Said::Registered(of_contact.min().or(said).unwrap_or(EXPIRES_S)))
+    }
+}
