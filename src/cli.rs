@@ -1,8 +1,8 @@
 //! The command line.
 
+mod billing;
 mod cluster;
 mod devices;
-mod money;
 
 use std::path::PathBuf;
 
@@ -11,11 +11,11 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use tandem_state::config::LISTS;
 
-pub(crate) use cluster::{ClusterCommand, NodeCommand};
-pub(crate) use devices::{DevicesCommand, Usual};
-pub(crate) use money::{
+pub(crate) use billing::{
     AccountCommand, BlocksCommand, EntryArgs, ExplainCommand, ImportArgs, InvoiceCommand, RatesCommand,
 };
+pub(crate) use cluster::{ClusterCommand, NodeCommand};
+pub(crate) use devices::{DevicesCommand, Usual};
 
 /// A multi-tenant telephone switch: one binary, started on three nodes.
 #[derive(Debug, Parser)]

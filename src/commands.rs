@@ -2,6 +2,7 @@
 
 mod account;
 mod backup;
+mod bans;
 mod calls;
 mod cdrs;
 mod cluster;
@@ -10,14 +11,13 @@ pub(crate) mod config_file;
 mod devices;
 mod doctor;
 mod drain;
+mod force_quorum;
 mod invoices;
 mod move_data;
 mod objects;
 mod owner;
 mod rates;
-mod refused;
 mod registrations;
-mod rescue;
 mod resources;
 mod runbook;
 mod salvage;
@@ -73,7 +73,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             with(&remote, |client| resources::list(client, list, tenant, remote.format()))
         }
         Command::Registrations { tenant, refused: true, remote } => {
-            with(&remote, |client| refused::list(client, tenant, remote.format()))
+            with(&remote, |client| bans::list(client, tenant, remote.format()))
         }
         Command::Registrations { tenant, refused: false, remote } => {
             with(&remote, |client| registrations::list(client, tenant, remote.format()))
@@ -82,10 +82,10 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             with(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
         }
         Command::Bans(BansCommand::List { remote }) => {
-            with(&remote, |client| refused::bans(client, remote.format()))
+            with(&remote, |client| bans::bans(client, remote.format()))
         }
         Command::Bans(BansCommand::Lift { address, remote }) => {
-            with(&remote, |client| refused::lift(client, address))
+            with(&remote, |client| bans::lift(client, address))
         }
         Command::Balance { tenant, remote } => {
             with(&remote, |client| account::balance(client, tenant, remote.format()))
@@ -155,7 +155,7 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::TransferLeader { node, remote } => {
             with(&remote, |client| cluster::transfer_leader(client, node, remote.format()))
         }
-        ClusterCommand::ForceQuorum { config, lost } => wait(rescue::force_quorum(&config, &lost)),
+        ClusterCommand::ForceQuorum { config, lost } => wait(force_quorum::force_quorum(&config, &lost)),
         ClusterCommand::RotateKey { remote } => {
             with(&remote, |client| cluster::rotate_key(client, remote.format()))
         }

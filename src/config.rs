@@ -1,6 +1,6 @@
 //! A node's config file. Everything else is replicated.
 
-mod place;
+mod location;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -282,7 +282,7 @@ impl Config {
 
     fn parse(text: &str, path: PathBuf) -> anyhow::Result<Config> {
         let file: File = toml::from_str(text).map_err(|error| {
-            let place = place::of(text, error.span());
+            let place = location::of(text, error.span());
             refused(format!("{}:{place}: {}", path.display(), error.message().trim_end()), "")
         })?;
         let folder = path.parent().unwrap_or(Path::new("/")).to_owned();

@@ -1,13 +1,13 @@
 //! `tandem demo`: three real nodes on one machine, brought up from nothing or from their state, watched, stopped.
 
-mod colleague;
 mod content;
+mod controls;
 mod credentials;
 mod layout;
 mod processes;
+mod scenarios;
 mod screen;
-mod shows;
-mod stage;
+mod voice_phone;
 
 use std::fs::File;
 use std::time::{Duration, Instant};
@@ -55,7 +55,7 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     let done = match started {
         Ok(credentials) => {
             let menu = first_menu(&layout, &credentials).await;
-            let link = colleague::link(&layout, &credentials, is_made_up).await.unwrap_or_else(|error| {
+            let link = voice_phone::link(&layout, &credentials, is_made_up).await.unwrap_or_else(|error| {
                 progress(&format!("there is no link to the console: {error:#}"));
                 None
             });
@@ -63,13 +63,13 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
             if let Err(error) = print(&screen::ready(&layout, &credentials, menu.as_deref(), &console)) {
                 progress(&format!("nobody sees what to do: {error:#}"));
             }
-            let mut orders = stage::open(&layout).await.inspect_err(|error| {
+            let mut orders = controls::open(&layout).await.inspect_err(|error| {
                 progress(&format!("the buttons of the demo's page do nothing: {error:#}"));
             });
             let people = async {
                 if is_made_up && !args.no_people {
                     // The demo goes on without him.
-                    if let Err(error) = colleague::call_guests(&layout, &credentials).await {
+                    if let Err(error) = voice_phone::call_guests(&layout, &credentials).await {
                         progress(&format!("nobody calls the browser: {error:#}"));
                     }
                 }

@@ -10,13 +10,13 @@ mod fax_check;
 mod feed_files;
 mod feeds;
 pub(crate) mod first_token;
-mod guard;
 mod limits;
 mod logs;
 mod notify;
 pub(crate) mod pid;
 pub(crate) mod signals;
 mod switch;
+mod watchdog;
 
 use std::path::Path;
 use std::time::Duration;
@@ -39,8 +39,8 @@ const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Runs a node until a signal ends it: its guard, or, under one, its worker.
 pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> anyhow::Result<()> {
-    let Some(guard) = guarded_by else { return guard::run(config, log_json) };
-    guard::be_guarded(guard)?;
+    let Some(guard) = guarded_by else { return watchdog::run(config, log_json) };
+    watchdog::be_guarded(guard)?;
     let config = Config::load(config)?;
     logs::start(log_json);
     let files = limits::raise_open_files();
@@ -74,7 +74,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     let pid_file = pid::PidFile::write(config);
     let service = service(config);
     let services = Services::start().await.context("the supervisor of the background services")?;
-    let (to_guard, wanted) = (guard::ToGuard::new(cluster.clone())?, service.wanted.subscribe());
+    let (to_guard, wanted) = (watchdog::ToGuard::new(cluster.clone())?, service.wanted.subscribe());
     services.spawn_urgent("guard", move || to_guard.clone().speak(wanted.clone()));
     start_services(&services, config, &cluster, prometheus.clone());
     let certificate = certificate::kept(config, &cluster, &services)?;

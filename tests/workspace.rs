@@ -8,27 +8,30 @@ use std::process::Command;
 
 /// Which crates of ours each crate may depend on.
 const EDGES: [(&str, &[&str]); 16] = [
-    ("tandem-places", &[]),
-    ("tandem-callflow", &["tandem-record"]),
-    ("tandem-record", &["tandem-record-derive"]),
-    ("tandem-record-derive", &[]),
+    ("tandem-fair-slots", &[]),
+    ("tandem-callflow", &["tandem-encoding"]),
+    ("tandem-encoding", &["tandem-encoding-derive"]),
+    ("tandem-encoding-derive", &[]),
     ("tandem-sip", &[]),
     ("tandem-media", &[]),
-    ("tandem-state", &["tandem-callflow", "tandem-places", "tandem-record"]),
-    ("tandem-invoice", &["tandem-state"]),
-    ("tandem-switching", &["tandem-callflow", "tandem-places", "tandem-sip", "tandem-media", "tandem-state"]),
-    ("tandem-transport", &["tandem-places", "tandem-sip", "tandem-media"]),
-    ("tandem-cluster", &["tandem-places", "tandem-record", "tandem-state"]),
+    ("tandem-state", &["tandem-callflow", "tandem-fair-slots", "tandem-encoding"]),
+    ("tandem-billing", &["tandem-state"]),
+    (
+        "tandem-switching",
+        &["tandem-callflow", "tandem-fair-slots", "tandem-sip", "tandem-media", "tandem-state"],
+    ),
+    ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media"]),
+    ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
     (
         "tandem-actors",
         &[
             "tandem-callflow",
-            "tandem-places",
-            "tandem-record",
+            "tandem-fair-slots",
+            "tandem-encoding",
             "tandem-sip",
             "tandem-media",
             "tandem-state",
-            "tandem-invoice",
+            "tandem-billing",
             "tandem-switching",
             "tandem-transport",
             "tandem-cluster",
@@ -37,11 +40,11 @@ const EDGES: [(&str, &[&str]); 16] = [
     (
         "tandem-api",
         &[
-            "tandem-places",
-            "tandem-record",
+            "tandem-fair-slots",
+            "tandem-encoding",
             "tandem-media",
             "tandem-state",
-            "tandem-invoice",
+            "tandem-billing",
             "tandem-cluster",
         ],
     ),
@@ -53,7 +56,7 @@ const EDGES: [(&str, &[&str]); 16] = [
         "tandem-chaos",
         &[
             "tandem-callflow",
-            "tandem-record",
+            "tandem-encoding",
             "tandem-sip",
             "tandem-media",
             "tandem-state",
@@ -76,12 +79,12 @@ const OWNERS: [(&str, &[&str]); 3] = [
 /// What does I/O, tells time, draws randomness or locks has no place in these crates.
 const PURE: [&str; 8] = [
     "tandem-callflow",
-    "tandem-places",
-    "tandem-record",
+    "tandem-fair-slots",
+    "tandem-encoding",
     "tandem-sip",
     "tandem-media",
     "tandem-state",
-    "tandem-invoice",
+    "tandem-billing",
     "tandem-switching",
 ];
 const IMPURE: [&str; 9] = [

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use tandem_state::config::Calendar;
 use tandem_state::{ClusterTime, State, TenantId};
 use tandem_switching::calendar::{self, Busy};
-use tandem_transport::web::WebError;
+use tandem_transport::http::WebError;
 use tokio::task::JoinSet;
 
 use crate::calls::webhooks;

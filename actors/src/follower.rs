@@ -104,14 +104,14 @@ impl Actor for Follower {
 fn tell_ban(event: &EventKind) {
     match event {
         EventKind::BanAdded(host) => {
-            let host = tandem_places::written(*host);
+            let host = tandem_fair_slots::written(*host);
             tracing::warn!(
                 host,
                 "too many wrong passwords: it is banned (see `tandem runbook phones-refused`)"
             );
         }
         EventKind::BanLifted(host) => {
-            tracing::info!(host = tandem_places::written(*host), "no longer banned")
+            tracing::info!(host = tandem_fair_slots::written(*host), "no longer banned")
         }
         _ => {}
     }

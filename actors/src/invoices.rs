@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tandem_billing::{Calls, Document};
 use tandem_cluster::archive::CdrQuery;
-use tandem_invoice::{Calls, Document};
 use tandem_state::{Command, Month, State, TenantId};
 
 use crate::shared::Shared;

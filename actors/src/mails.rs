@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tandem_invoice::Document;
+use tandem_billing::Document;
 use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, Message};
 use tandem_state::{Command, State, TenantId};
 use tandem_switching::features::voicemail;
-use tandem_transport::mail::{self, Letter, MailError, Relay};
+use tandem_transport::smtp::{self, Letter, MailError, Relay};
 use tokio::task::{Id, JoinSet};
 
 use crate::shared::Shared;
@@ -150,7 +150,7 @@ async fn send(
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
     for relay in relays {
         let Some((server, letter)) = server_of(relay).zip(written(relay)) else { continue };
-        match mail::send(&server, letter, timeout).await {
+        match smtp::send(&server, letter, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
@@ -171,9 +171,9 @@ async fn send(
 fn server_of(relay: &MailRelay) -> Option<Relay> {
     let (tls, host, port) = relay.place()?;
     let tls = match tls {
-        MailTls::None => mail::MailTls::None,
-        MailTls::Later => mail::MailTls::Later,
-        MailTls::AtOnce => mail::MailTls::AtOnce,
+        MailTls::None => smtp::MailTls::None,
+        MailTls::Later => smtp::MailTls::Later,
+        MailTls::AtOnce => smtp::MailTls::AtOnce,
     };
     let login = relay.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
     Some(Relay { host: host.to_owned(), port, tls, login })

@@ -9,7 +9,7 @@ pub(crate) mod recordings;
 use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
-use tandem_media::node;
+use tandem_media::processor;
 use tandem_switching::call;
 use tandem_transport::rtp::Event;
 
@@ -48,17 +48,17 @@ impl Actor for MediaControl {
                 let handshake = call::Handshake { certificate, keys };
                 (session, call::Input::Handshake { end, handshake }, false)
             }
-            Event::Node { session, event: node::Event::Digit(end, digit) } => {
+            Event::Node { session, event: processor::Event::Digit(end, digit) } => {
                 (session, call::Input::Pressed { end, digit }, false)
             }
-            Event::Node { session, event: node::Event::Unheard(end) } => {
+            Event::Node { session, event: processor::Event::Unheard(end) } => {
                 metrics::counter!("tandem_takeover_reoffers_total").increment(1);
                 (session, call::Input::Unheard(end), false)
             }
-            Event::Node { session, event: node::Event::Played(clip) } => {
+            Event::Node { session, event: processor::Event::Played(clip) } => {
                 (session, call::Input::Played(clip), false)
             }
-            Event::Node { event: node::Event::Recorded { recording, sound, is_last }, .. } => {
+            Event::Node { event: processor::Event::Recorded { recording, sound, is_last }, .. } => {
                 shared.recordings.heard(shared, recording, sound, is_last);
                 return Ok(());
             }

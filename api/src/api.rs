@@ -8,11 +8,11 @@ use tandem_cluster::Cluster;
 use tandem_state::State;
 use tokio::sync::watch;
 
-use crate::audits::Audits;
+use crate::audit_queue::Audits;
+use crate::connections::Guests;
 use crate::freshness::SecondLooks;
-use crate::guests::Guests;
 use crate::liveness::Liveness;
-use crate::people::Guesses;
+use crate::login::Guesses;
 use crate::problem::Problem;
 use crate::switch::Switch;
 

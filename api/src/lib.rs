@@ -6,30 +6,30 @@
 //!
 //! It must never know: SIP messages, RTP, actors, Raft. What needs the running switch goes through [`Switch`].
 
-mod answer;
 mod api;
-mod audits;
+mod audit_queue;
 mod change;
+mod config_edge;
+mod connections;
 mod console;
-mod edge;
+mod csv_table;
 mod freshness;
-mod guests;
 mod liveness;
+mod login;
 mod metrics;
 mod page;
-mod people;
-mod price_list;
 mod problem;
 mod query;
+mod rate_deck_import;
+mod response;
 mod rights;
 mod router;
 mod routes;
 mod server;
 mod session;
-mod spoken;
 mod switch;
-mod table;
 pub mod time;
+mod tls;
 pub mod token;
 pub mod views;
 
@@ -39,8 +39,8 @@ pub use page::List;
 pub use problem::Problem;
 pub use router::openapi;
 pub use server::serve;
-pub use spoken::Certificate;
 pub use switch::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, NoSwitch, PhoneSocket, Switch, TraceFuture,
     TraceWanted, TracedMessage,
 };
+pub use tls::Certificate;

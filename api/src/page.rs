@@ -1,7 +1,7 @@
 //! Lists in pages: a bounded number of items and an opaque cursor to go on with.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::{Record, Rules, decode, encode};
+use tandem_encoding::{Record, Rules, decode, encode};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use utoipa::{IntoParams, ToSchema};
 

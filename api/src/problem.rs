@@ -9,8 +9,8 @@ use tandem_cluster::{KeepError, ProposeError, ReadError};
 use tandem_state::Refusal;
 use utoipa::ToSchema;
 
+use crate::csv_table::BadTable;
 use crate::switch::HangupError;
-use crate::table::BadTable;
 
 /// An error (RFC 9457), sent as `application/problem+json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -24,10 +24,10 @@ use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
 use crate::routes::{
-    account, agents, appointments, audit, backup, calls, cdrs, cluster, config, devices, events, explain,
-    figures, health, invoices, members, messages, models, objects, own, phone, provision, rates, reach,
-    recordings, refused, registrations, rehearsal, rerate, resources, rooms, salvage, session, tenants,
-    tokens, trace,
+    account, agents, audit, backup, bans, call_handling, calls, cdrs, cluster, conferences, config,
+    credentials, devices, events, explain, flow_simulation, health, invoices, members, objects, phone_models,
+    provision, queue_statistics, rates, recordings, registrations, rerate, resources, salvage,
+    scheduled_calls, session, tenants, tokens, trace, voicemail, websocket,
 };
 
 static DOCUMENT: LazyLock<OpenApi> = LazyLock::new(|| described(documented().split_for_parts().1));
@@ -91,22 +91,22 @@ fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(tenants::show, tenants::put, tenants::remove))
         .routes(routes!(objects::list))
         .routes(routes!(objects::show, objects::put, objects::remove))
-        .routes(routes!(messages::list))
-        .routes(routes!(messages::show, messages::put, messages::remove))
-        .routes(routes!(messages::sound))
-        .routes(routes!(appointments::list))
-        .routes(routes!(appointments::show, appointments::put, appointments::remove))
+        .routes(routes!(voicemail::list))
+        .routes(routes!(voicemail::show, voicemail::put, voicemail::remove))
+        .routes(routes!(voicemail::sound))
+        .routes(routes!(scheduled_calls::list))
+        .routes(routes!(scheduled_calls::show, scheduled_calls::put, scheduled_calls::remove))
         .routes(routes!(agents::list))
         .routes(routes!(agents::attend))
-        .routes(routes!(figures::of_queue))
-        .routes(routes!(reach::show, reach::change))
-        .routes(routes!(rooms::lock))
-        .routes(routes!(rooms::mute))
+        .routes(routes!(queue_statistics::of_queue))
+        .routes(routes!(call_handling::show, call_handling::change))
+        .routes(routes!(conferences::lock))
+        .routes(routes!(conferences::mute))
         .routes(routes!(recordings::list))
         .routes(routes!(recordings::show, recordings::remove))
         .routes(routes!(recordings::sound))
         .routes(routes!(recordings::tape))
-        .routes(routes!(figures::of_tenant))
+        .routes(routes!(queue_statistics::of_tenant))
         .routes(routes!(calls::list_all))
         .routes(routes!(calls::show_any, calls::hangup_any))
         .routes(routes!(calls::list))
@@ -114,18 +114,18 @@ fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(calls::show, calls::hangup))
         .routes(routes!(registrations::list_all))
         .routes(routes!(registrations::list))
-        .routes(routes!(refused::list_all))
-        .routes(routes!(refused::list))
-        .routes(routes!(refused::bans))
-        .routes(routes!(refused::lift))
+        .routes(routes!(bans::list_all))
+        .routes(routes!(bans::list))
+        .routes(routes!(bans::bans))
+        .routes(routes!(bans::lift))
         .routes(routes!(account::show))
         .routes(routes!(account::ledger, account::enter))
         .routes(routes!(account::list))
         .routes(routes!(rerate::rerate))
         .routes(routes!(account::blocks_of_all))
         .routes(routes!(explain::explain))
-        .routes(routes!(rehearsal::run))
-        .routes(routes!(models::list))
+        .routes(routes!(flow_simulation::run))
+        .routes(routes!(phone_models::list))
         .routes(routes!(devices::import))
         .routes(routes!(invoices::list_all))
         .routes(routes!(invoices::list))
@@ -142,13 +142,13 @@ fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(tokens::list, tokens::create))
         .routes(routes!(tokens::remove))
         .routes(routes!(session::show, session::open, session::close))
-        .routes(routes!(own::password))
-        .routes(routes!(own::draw_factor, own::set_factor))
-        .routes(routes!(own::lost_factor))
-        .routes(routes!(own::lost_factor_of_provider))
+        .routes(routes!(credentials::password))
+        .routes(routes!(credentials::draw_factor, credentials::set_factor))
+        .routes(routes!(credentials::lost_factor))
+        .routes(routes!(credentials::lost_factor_of_provider))
         .routes(routes!(audit::list))
         .routes(routes!(trace::trace))
-        .routes(routes!(phone::connect))
+        .routes(routes!(websocket::connect))
         .routes(routes!(provision::settings))
         .routes(routes!(document))
         .routes(routes!(health::healthz))

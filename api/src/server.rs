@@ -16,10 +16,10 @@ use tokio::task::JoinSet;
 use tower::ServiceBuilder;
 
 use crate::api::Api;
-use crate::guests::{Doors, Guest};
+use crate::connections::{Doors, Guest};
 use crate::problem::Problem;
 use crate::router::router;
-use crate::spoken::{Certificate, Spoken, spoken};
+use crate::tls::{Certificate, Spoken, spoken};
 
 /// At the end, connections get this long to finish.
 const GRACE: Duration = Duration::from_secs(3);

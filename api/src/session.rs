@@ -8,11 +8,11 @@ use axum::http::request::Parts;
 use tandem_state::config::{Queue, Tenant, Token, User, UserRole};
 use tandem_state::{Principal, State, TenantId};
 
-use crate::answer::Answer;
 use crate::api::{Api, Limits};
+use crate::connections::Guest;
 use crate::freshness::Freshness;
-use crate::guests::Guest;
 use crate::problem::Problem;
+use crate::response::Answer;
 use crate::rights;
 use crate::token;
 

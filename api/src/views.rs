@@ -2,25 +2,26 @@
 
 mod account;
 mod audit;
+mod ban;
 mod call;
 mod cdr;
 mod cluster;
 mod event;
-mod explained;
+mod explain;
 mod invoice;
-mod message;
-mod model;
 mod object;
+mod phone_model;
 mod rates;
 mod recording;
-mod refused;
 mod registration;
 mod session;
 mod token;
 mod trace;
+mod voicemail;
 
 pub use account::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView};
 pub use audit::AuditView;
+pub use ban::{BanView, RefusedView};
 pub use call::{BusyView, CallView, LegView};
 pub use cdr::{CdrView, QualityView, TariffView};
 pub use cluster::{
@@ -28,18 +29,17 @@ pub use cluster::{
     OtherView, SalvageView, StatusView, SurvivesView,
 };
 pub use event::{EventCallView, EventView, ResetView};
-pub use explained::{DecisionView, ExplainedView, RehearsalView, StepView};
+pub use explain::{DecisionView, ExplainedView, RehearsalView, StepView};
 pub use invoice::{InvoiceDocumentView, InvoiceView};
-pub use message::MessageView;
-pub use model::{DeviceImportView, PhoneModelView};
 pub use object::ObjectView;
+pub use phone_model::{DeviceImportView, PhoneModelView};
 pub use rates::{PriceChangeView, RateImportView, RateVersionView, RerateView, RerateViewItem};
 pub use recording::{RecordedLegView, RecordingView};
-pub use refused::{BanView, RefusedView};
 pub use registration::RegistrationView;
 pub use session::{PhoneView, SecondFactorView, SessionView};
 pub use token::{NewTokenView, TokenView};
 pub use trace::SipMessageView;
+pub use voicemail::MessageView;
 
 use tandem_state::{NodeId, Principal, State, TenantId};
 

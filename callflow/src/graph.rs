@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::step::{Event, Question, Stand, Step, Wish};
-use crate::values::Values;
+use crate::variables::Values;
 
 /// Steps of a flow at most.
 pub const STEPS_MAX: usize = 200;

@@ -7,22 +7,22 @@
 //! It must never know: legs, SIP, sound, clocks, whose call it is. Whoever runs a step carries its wishes out. Start reading at
 //! [`step`], then [`graph`].
 
+mod dtmf_input;
+pub mod duration;
 pub mod graph;
 pub mod prompt;
-pub mod rehearsal;
-pub mod span;
+pub mod simulation;
 mod speech;
 pub mod step;
-mod typing;
-pub mod values;
+pub mod variables;
 
+pub use duration::Span;
 pub use graph::{Progress, Then};
 pub use prompt::Prompt;
-pub use span::Span;
 pub use speech::Text;
 pub use step::{
     Answer, Dial, Door, Event, Fax, FaxStand, Forwarded, Hangup, Hold, Joins, Mail, Mailbox, Meet, Menu,
     Named, Observed, Play, Question, QueueStand, RoomNews, RoomOrder, RoomStand, Setting, Stand, Standing,
     Step, Supervise, SuperviseStand, Turn, Voicemail, Wait, Wish,
 };
-pub use values::Values;
+pub use variables::Values;

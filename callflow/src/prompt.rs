@@ -1,7 +1,7 @@
 //! What callers hear: recordings of the tenant's, or one of those that ship with the product.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 /// Names a recording: the tenant's own of that name, or else the shipped one.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

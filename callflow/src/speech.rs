@@ -5,10 +5,10 @@ mod english;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::prompt::Prompt;
-use crate::values::{Values, is_name};
+use crate::variables::{Values, is_name};
 
 /// Such as `the-answer-is {mark:number}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]

@@ -23,12 +23,12 @@ use std::fmt::Debug;
 
 use jiff::civil::DateTime;
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
 
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
 use crate::speech::Text;
 
 pub use collect::Collect;

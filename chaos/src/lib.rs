@@ -13,12 +13,12 @@
 //!
 //! `tests/nodes` runs the real cluster on simulated machines; there a seed repeats what goes wrong, not every step.
 
-pub mod agenda;
 pub mod leases;
+pub mod model_leader;
 pub mod moves;
-pub mod office;
 pub mod oracle;
 pub mod queues;
+pub mod scheduler;
 #[cfg(test)]
 mod seeds;
 pub mod world;

@@ -9,16 +9,16 @@
 //!
 //! What must hold is in [`witness`] and [`checks`]. Start reading at [`run`], then [`work`].
 
+mod callers;
 mod checks;
 mod decide;
 mod log;
 mod mutant;
-mod people;
+mod observer;
 mod phone;
 mod process;
 mod shell;
 mod wire;
-mod witness;
 mod work;
 
 pub use mutant::Mutant;

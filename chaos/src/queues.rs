@@ -2,12 +2,12 @@
 //! themselves; some callers hang up and are called when it is their turn. What must hold: callers are offered in the order in which they came,
 //! nobody is offered two of them, nobody who has no time is offered any, and the figures are what the events add up to.
 
+mod observer;
 mod people;
 mod records;
-mod witness;
 
+use self::observer::Caller;
 use self::people::People;
-use self::witness::Caller;
 
 /// How large a run is.
 #[derive(Debug, Clone, Copy)]

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use support::Failed;
 use tandem_cluster::{Cluster, init};
-use tandem_record::Rules;
+use tandem_encoding::Rules;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
     Attempt, Batch, CallChange, CallDirection, CallEpoch, CallId, ClusterTime, Command, Incarnation,

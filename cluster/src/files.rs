@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::{Invoice, Message, Object, RateTable, Recording, Resources, Rows};
 use tandem_state::{FileHash, NodeId, Role, State};
@@ -15,8 +15,8 @@ use tokio::time::Instant;
 
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::rules::read_message;
 use crate::storage::files::hash_of;
+use crate::version::read_message;
 
 /// What nodes ask each other about files.
 #[derive(Debug, Clone, Record)]

@@ -18,12 +18,12 @@ mod raft;
 mod recovery;
 mod reports;
 mod rpc;
-mod rules;
 mod security;
 mod shared;
 #[cfg(feature = "faults")]
 pub mod sim;
 mod storage;
+mod version;
 
 pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,
@@ -33,15 +33,15 @@ pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::KeepError;
 #[cfg(feature = "faults")]
 pub use leadership::clock::set_wall_off;
-pub use leadership::death::{Testament, tell_death};
+pub use leadership::death_notice::{Testament, tell_death};
 pub use leadership::lease::Lease;
 pub use membership::invitation::invited_node;
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, init, init_with, join};
 pub use recovery::backup::{BackupError, BackupHead, RestoreError, Restored, restore};
+pub use recovery::force_quorum::{Forced, Other, Remains, RescueError, examine, force_quorum};
 pub use recovery::relocate::{MoveError, move_data};
-pub use recovery::rescue::{Forced, Other, Remains, RescueError, examine, force_quorum};
 pub use recovery::salvage::{Salvaged, cdr_of_text, cdr_to_text, salvage};
-pub use reports::checkup::{Finding, Level};
+pub use reports::doctor::{Finding, Level};
 pub use reports::status::{
     HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
     Survives,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::{RaftMetrics, ReadPolicy};
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::archive::Stream;
 use tandem_state::{NodeId, NodeRecord};
 use tokio::sync::{mpsc, watch};
@@ -26,15 +26,14 @@ use crate::proposals::propose::Proposer;
 use crate::raft::log::Log;
 use crate::raft::snapshot::{Incoming, SnapshotFiles};
 use crate::raft::{Raft, Types};
-use crate::reports::books::Verdict;
-use crate::reports::checkup::Warnings;
+use crate::reports::doctor::Warnings;
+use crate::reports::reconciliation::Verdict;
 use crate::reports::status::{JoinStep, Joining};
 use crate::rpc::Method;
 use crate::rpc::client::Peers;
 use crate::rpc::handshake::Start;
 use crate::rpc::peer::PeerHandler;
 use crate::rpc::service::Pong;
-use crate::rules::read_message;
 use crate::security::secrets::Secrets;
 use crate::shared::Shared;
 use crate::storage::archive::Archive;
@@ -42,6 +41,7 @@ use crate::storage::archive::record::Stored;
 use crate::storage::fetch::{Fetch, Fetched};
 use crate::storage::files::Files;
 use crate::storage::health::Health;
+use crate::version::read_message;
 
 /// See the module.
 pub(crate) struct Node {

@@ -2,6 +2,6 @@
 
 pub(crate) mod backup;
 pub(crate) mod directory;
+pub(crate) mod force_quorum;
 pub(crate) mod relocate;
-pub(crate) mod rescue;
 pub(crate) mod salvage;

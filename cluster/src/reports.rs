@@ -1,6 +1,6 @@
 //! What operators are told of the cluster.
 
-pub(crate) mod books;
-pub(crate) mod checkup;
+pub(crate) mod doctor;
+pub(crate) mod reconciliation;
 pub(crate) mod status;
 pub(crate) mod survey;

@@ -9,10 +9,10 @@ pub(crate) mod net;
 pub(crate) mod peer;
 pub(crate) mod server;
 pub(crate) mod service;
-mod unproved;
+mod unauthenticated;
 pub(crate) mod wire;
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// A connection, whatever wraps it.

@@ -12,9 +12,9 @@
 use std::net::SocketAddr;
 use std::time::Instant;
 
+use tandem_media::conference::Rooms;
 use tandem_media::packet::{Header, write};
 use tandem_media::plan::{Clip, EndPlan, Hears, MediaPlan, NodePlan, PayloadType, RoomId, Says, Sound};
-use tandem_media::room::Rooms;
 use tandem_media::stream::StreamSeed;
 use tandem_media::{EndId, Relay};
 

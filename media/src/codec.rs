@@ -6,8 +6,8 @@ mod g722;
 mod opus;
 
 use crate::g711::Law;
-use crate::node::FRAME;
 use crate::plan::Codec;
+use crate::processor::FRAME;
 
 /// How sound is coded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -11,22 +11,22 @@
 //!
 //! Start reading at [`plan`], then [`relay`].
 
+pub mod audio;
 pub mod codec;
+pub mod conference;
+pub mod external;
 pub mod g711;
 pub mod ice;
 pub mod latch;
-pub mod node;
 pub mod packet;
 pub mod plan;
+pub mod processor;
 pub mod quality;
 pub mod relay;
-pub mod room;
 pub mod rtcp;
-pub mod sound;
 pub mod srtp;
 pub mod stream;
 pub mod udptl;
-pub mod wire;
 
 pub use plan::{EndId, EndPlan, Link, MediaPlan};
 pub use relay::{EndCounters, Forward, Relay};

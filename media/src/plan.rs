@@ -7,7 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use crate::wire::{T38, Wire};
+use crate::external::{T38, Wire};
 
 /// One end of a session: the index that the session gave it when its ports were opened, counted from 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -123,7 +123,7 @@ pub enum NodePlan {
         /// Who hears him.
         to: EndId,
     },
-    /// The far party takes part in a [room](crate::room), with those of other sessions.
+    /// The far party takes part in a [room](crate::conference), with those of other sessions.
     Seat {
         /// Who.
         end: EndId,

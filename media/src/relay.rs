@@ -3,14 +3,14 @@
 //! Its owner feeds it every datagram of the session's ports with [`Relay::handle_rtp`] or [`Relay::handle_rtcp`] and
 //! sends what it is told to. No call allocates except [`Relay::add_end`] and [`Relay::apply`].
 //!
-//! A session whose plan has [nodes](crate::node) is also asked to [speak](Relay::speak) every 20 ms, and for [events](Relay::poll_event).
+//! A session whose plan has [nodes](crate::processor) is also asked to [speak](Relay::speak) every 20 ms, and for [events](Relay::poll_event).
 //!
 //! Encrypted datagrams are [opened](Relay::unprotect) before and [sealed](Relay::protect) after that.
 
 mod end;
 mod keepalive;
-mod nodes;
 mod payloads;
+mod processors;
 mod report;
 #[cfg(test)]
 mod tests;
@@ -19,9 +19,9 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 use crate::ice;
-use crate::node::{self, Node};
 use crate::packet::{self, Header};
 use crate::plan::{Carries, EndId, MediaPlan};
+use crate::processor::{self, Node};
 use crate::stream::{Received, Sent, Source, StreamSeed, Verdict};
 use end::End;
 use payloads::{Payloads, Translation};
@@ -36,7 +36,7 @@ pub struct Relay {
     nodes: Vec<Box<dyn Node>>,
     /// What nodes hear now.
     samples: Vec<i16>,
-    events: VecDeque<node::Event>,
+    events: VecDeque<processor::Event>,
     cname: u64,
     watch_since_us: Option<u64>,
     last_heard_us: Option<u64>,
@@ -163,7 +163,7 @@ impl Relay {
         (end_state.heard_us, end_state.rtp_us) = (Some(now_us), Some(now_us));
         let pressed = end_state.pressed(header, packet);
         self.last_heard_us = Some(now_us);
-        self.events.extend(pressed.map(|key| node::Event::Digit(end, key)));
+        self.events.extend(pressed.map(|key| processor::Event::Digit(end, key)));
         if !self.nodes.is_empty() {
             self.have_nodes_hear(end, header, packet);
         }

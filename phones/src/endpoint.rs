@@ -2,7 +2,7 @@
 //! responses for retransmitted requests, and a timer queue. One thread; `poll` gives what happened.
 
 use crate::message::Message;
-use crate::watch::Watch;
+use crate::monitor::Watch;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use std::collections::{BTreeMap, HashMap};
 use std::io;

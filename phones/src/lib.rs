@@ -4,7 +4,6 @@
 //! Start reading at `calls.rs`.
 
 pub mod calls;
-pub mod colleague;
 pub mod digest;
 pub mod endpoint;
 pub mod histogram;
@@ -12,6 +11,7 @@ pub mod leg;
 pub mod measure;
 pub mod media;
 pub mod message;
+pub mod monitor;
 pub mod register;
 pub mod signal;
-pub mod watch;
+pub mod voice_phone;

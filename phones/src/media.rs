@@ -6,7 +6,7 @@ pub mod browser;
 mod receive;
 
 use crate::histogram::Histogram;
-use crate::watch::{AUDIBLE_MS, Watch};
+use crate::monitor::{AUDIBLE_MS, Watch};
 use browser::{Browsers, News, Way};
 use receive::Receiver;
 use std::io;

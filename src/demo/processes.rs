@@ -11,8 +11,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 use tokio::sync::mpsc::Receiver;
 
+use super::controls::{Act, Order};
 use super::layout::{Layout, Node};
-use super::stage::{Act, Order};
 use crate::failure::refused;
 use crate::node::pid::RUNTIME_DIRECTORY;
 use crate::output::progress;

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use tandem_record::{Record, Rules};
+use tandem_encoding::{Record, Rules};
 
 use crate::billing::LedgerEntry;
 use crate::bounds;

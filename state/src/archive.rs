@@ -4,7 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod publish;
 
 use sha2::{Digest, Sha256};
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 
 use crate::ids::*;
 

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::billing::money::Money;
 use crate::billing::{Correction, NewEntry, Periods};

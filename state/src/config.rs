@@ -8,7 +8,7 @@ mod index;
 mod resource;
 pub mod submitted;
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 pub use index::ConfigIndex;
 pub use resource::*;

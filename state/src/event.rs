@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::str::FromStr;
 
 use tandem_callflow::Joins;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::billing::Suspicion;
 use crate::billing::money::Money;

@@ -59,6 +59,6 @@ pub use registrations::{
 };
 pub use tables::State;
 /// Callflows are tried without a call by whoever has their tenant.
-pub use tandem_callflow::rehearsal;
+pub use tandem_callflow::simulation;
 pub use tenants::Guesses;
 pub use trunks::{Carried, Demotion, Service, Share, Shortcoming};

@@ -12,7 +12,7 @@ pub(crate) mod time;
 use std::net::IpAddr;
 
 use imbl::OrdMap;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::command::Principal;
 use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};

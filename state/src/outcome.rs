@@ -1,6 +1,6 @@
 //! What `apply` answers.
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::archive::Archived;
 use crate::billing::money::Money;

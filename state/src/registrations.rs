@@ -43,7 +43,7 @@ impl State {
     pub fn is_banned(&self, host: IpAddr, now: ClusterTime) -> bool {
         self.registrations
             .failing_hosts
-            .get(&tandem_places::network(host))
+            .get(&tandem_fair_slots::network(host))
             .is_some_and(|guesser| guesser.banned_until > now)
     }
 

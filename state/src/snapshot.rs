@@ -9,7 +9,7 @@ use std::io::{BufWriter, Write};
 
 use imbl::OrdMap;
 use sha2::{Digest, Sha256};
-use tandem_record::{Reader, Record, Rules, Unreadable, Writer};
+use tandem_encoding::{Reader, Record, Rules, Unreadable, Writer};
 
 use crate::config::Resources;
 use crate::ids::*;

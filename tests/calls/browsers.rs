@@ -1,9 +1,9 @@
 //! Phones that speak SIP over a WebSocket at the API's address, as browsers do, and the API over HTTPS.
 
-use crate::secure::{certificate, with_its_certificate};
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Phone, Stream};
 use crate::support::{SOON, eventually};
+use crate::tls::{certificate, with_its_certificate};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};

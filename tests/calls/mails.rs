@@ -6,7 +6,7 @@ use crate::support::demo::Demo;
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::End;
-use crate::support::{SOON, eventually, menu, tone};
+use crate::support::{SOON, eventually, ivr, tone};
 use serde_json::json;
 use std::net::TcpListener;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use std::time::Duration;
 fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    menu::serve(&demo, &desk.number);
+    ivr::serve(&demo, &desk.number);
     let server = MailServer::start("mails");
     let (port, folder) = (server.port, &server.folder);
     std::fs::write(folder.join("refuse"), "").expect("a file");
@@ -31,7 +31,7 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
     demo.await_registrations(1, &a, 1);
     caller.command("dial", &format!("sip:600@{}", a.domain));
     let greeting = tone::prompt("leave-a-message");
-    menu::press(&caller, "2", |heard| heard.holds(&greeting) > 0.8);
+    ivr::press(&caller, "2", |heard| heard.holds(&greeting) > 0.8);
     std::thread::sleep(Duration::from_secs(7));
     caller.hang_up();
     let leader = demo.leader(1).expect("a leader");

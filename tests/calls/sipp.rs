@@ -1,8 +1,8 @@
 //! SIPp as the phones, UDP and TCP, straight to the switch and over a wire that loses and doubles datagrams.
 
 use crate::support::demo::{Account, Demo};
+use crate::support::lossy_link::{Faults, Wire};
 use crate::support::sipp::{Scenario, Sipp, authentication};
-use crate::support::wire::{Faults, Wire};
 use std::net::SocketAddrV4;
 use std::sync::LazyLock;
 

@@ -6,7 +6,7 @@ use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
 use crate::support::timing;
 use crate::support::tone::Recording;
-use crate::support::{SOON, eventually, menu, scratch, tone};
+use crate::support::{SOON, eventually, ivr, scratch, tone};
 use serde_json::Value;
 use std::thread::sleep;
 use std::time::Duration;
@@ -19,7 +19,7 @@ fn speaking(demo: &Demo, caller: &Account, node: u8) -> Baresip {
     demo.await_registrations(node, caller, 1);
     phone.command("dial", &format!("sip:600@{}", caller.domain));
     let greeting = tone::prompt("leave-a-message");
-    menu::press(&phone, "2", |heard| heard.holds(&greeting) > 0.8);
+    ivr::press(&phone, "2", |heard| heard.holds(&greeting) > 0.8);
     // What is left of the greeting, and the beep.
     sleep(Duration::from_secs(3));
     phone
@@ -55,7 +55,7 @@ fn sound(demo: &Demo, node: u8, message: &Value) -> Recording {
 fn a_caller_leaves_a_message_that_every_node_has() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    menu::serve(&demo, &desk.number);
+    ivr::serve(&demo, &desk.number);
     let mut phone = Phone::registered(&demo, &desk, 2);
     let caller = speaking(&demo, &a, 1);
     sleep(Duration::from_secs(4));
@@ -92,7 +92,7 @@ fn a_caller_leaves_a_message_that_every_node_has() {
 fn what_was_said_outlives_the_node_that_heard_it() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    menu::serve(&demo, &desk.number);
+    ivr::serve(&demo, &desk.number);
     let caller = speaking(&demo, &a, 1);
     sleep(Duration::from_secs(5));
     demo.kill(1);

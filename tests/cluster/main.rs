@@ -5,7 +5,7 @@
 mod addresses;
 mod clock;
 mod doctor;
-mod forced;
+mod force_quorum;
 mod install;
 mod leases;
 mod members;

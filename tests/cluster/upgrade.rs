@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::support::demo::{Demo, other_binary, tandem};
-use crate::support::town::{CALLS, back, owned, struck_in, town, went_on};
+use crate::support::standing_calls::{CALLS, back, owned, struck_in, town, went_on};
 use crate::support::{SOON, eventually, scratch, subnet};
 
 /// The length of the calls. All three upgrades happen within it.

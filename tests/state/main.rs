@@ -6,7 +6,7 @@ mod avalanche;
 mod backup;
 mod disks;
 mod kill;
-mod linear;
+mod linearizability;
 mod move_data;
 mod released;
 #[path = "../support/mod.rs"]

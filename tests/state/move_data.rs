@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::support::demo::{Demo, tandem};
-use crate::support::town::back;
+use crate::support::standing_calls::back;
 use crate::support::{is_root, scratch};
 
 /// Runs a shell script in `folder`, with the program as `$TANDEM`. Returns whether it succeeded, and its output.

@@ -3,7 +3,7 @@
 
 mod calls;
 mod line;
-mod watch;
+mod subscriptions;
 mod whole_call;
 
 pub use calls::Call;

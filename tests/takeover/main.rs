@@ -2,10 +2,10 @@
 //!
 //! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
 
-mod outlive;
+mod callflows;
+mod multiple_faults;
 mod pjsip;
-mod reached;
-mod served;
 #[path = "../support/mod.rs"]
 mod support;
 mod takeover;
+mod transports;

@@ -4,8 +4,8 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
+use crate::support::standing_calls::{CALLS, back, epochs, owned, struck, town, went_on};
 use crate::support::talk::{Ringing, Talk};
-use crate::support::town::{CALLS, back, epochs, owned, struck, town, went_on};
 use crate::support::{SOON, eventually};
 use serde_json::Value;
 use std::time::Duration;

@@ -11,9 +11,9 @@
 //! Start reading at [`sip::SipTransport`] and [`rtp::Engine`].
 
 pub mod clock;
-pub mod mail;
-pub mod names;
+pub mod dns;
+pub mod http;
 pub mod redirect;
 pub mod rtp;
 pub mod sip;
-pub mod web;
+pub mod smtp;

@@ -6,7 +6,7 @@
 //! its sessions straight off `epoll`.
 
 mod counters;
-mod handshakes;
+mod dtls;
 mod identity;
 mod io;
 mod ports;
@@ -104,7 +104,7 @@ pub enum Event {
         /// Which session.
         session: SessionId,
         /// What.
-        event: tandem_media::node::Event,
+        event: tandem_media::processor::Event,
     },
 }
 
@@ -176,7 +176,7 @@ impl Engine {
         let sessions = Sessions::default();
         let identity = Identity::of(&config.identity).map_err(StartError::Certificate)?;
         let fingerprint = identity.fingerprint;
-        let (handshakes, flights) = handshakes::open();
+        let (handshakes, flights) = dtls::open();
         let surroundings = worker::Surroundings {
             handshakes,
             clock: Arc::clone(&clock),
@@ -190,7 +190,7 @@ impl Engine {
         let workers = (0..config.workers.max(1)).map(start).collect::<Result<_, _>>();
         let workers: Vec<WorkerHandle> = workers.map_err(|error| StartError::Io(error.kind()))?;
         workers.iter().for_each(|worker| worker.tell(Control::Meet(workers.clone())));
-        handshakes::start(identity, flights, workers.clone(), events)
+        dtls::start(identity, flights, workers.clone(), events)
             .map_err(|error| StartError::Io(error.kind()))?;
         let advertise = config.advertise;
         let last_id = AtomicU64::new(0);

@@ -9,8 +9,8 @@
 mod connection;
 mod connections;
 mod counters;
+mod fencing;
 mod gate;
-mod lapse;
 mod listener;
 mod path;
 mod restart;
@@ -222,7 +222,7 @@ impl SipTransport {
             Arc::clone(&counters),
             Handle::current(),
         );
-        let mut readers = vec![tokio::spawn(lapse::watch(gate, connections.clone())).abort_handle()];
+        let mut readers = vec![tokio::spawn(fencing::watch(gate, connections.clone())).abort_handle()];
         let plain = listeners.into_iter().map(|listener| (listener, None));
         let secure =
             secure_listeners.into_iter().map(|listener| (listener, Some(config.certificate.clone())));

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use tandem_callflow::{Answer, Question, Span};
 use tandem_state::config::InnerNetwork;
 use tandem_state::{CallId, Party, TenantId};
-use tandem_transport::web::{Web, WebError};
+use tandem_transport::http::{Web, WebError};
 
 use crate::shared::Shared;
 

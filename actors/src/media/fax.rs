@@ -12,8 +12,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_callflow::{Event, Fax};
+use tandem_media::external::Wire;
 use tandem_media::plan::{MediaPlan, NodePlan};
-use tandem_media::wire::Wire;
 use tandem_state::config::{Message, Object, Taken};
 use tandem_state::{CallId, Party, TenantId};
 use tandem_switching::Call;

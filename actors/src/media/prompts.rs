@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_callflow::prompt;
+use tandem_media::audio;
 use tandem_media::plan::MediaPlan;
-use tandem_media::sound;
 use tandem_state::config::{Message, Object};
 use tandem_state::{FileHash, State, TenantId};
 use tandem_switching::call::{MESSAGE, NAME};
@@ -83,14 +83,14 @@ pub(crate) async fn load(shared: &Shared, files: Vec<File>) {
         let decoded = match &file {
             File::Shipped(name) => {
                 let bytes = prompt::shipped(name);
-                tokio::task::spawn_blocking(move || sound::of_wav(bytes?).ok())
+                tokio::task::spawn_blocking(move || audio::of_wav(bytes?).ok())
             }
             File::Own(hash) => {
                 let bytes = shared.cluster.file(*hash).await.unwrap_or_else(|error| {
                     tracing::error!(%hash, %error, "a sound can't be read");
                     None
                 });
-                tokio::task::spawn_blocking(move || sound::of_wav(&bytes?).ok())
+                tokio::task::spawn_blocking(move || audio::of_wav(&bytes?).ok())
             }
         };
         match decoded.await.ok().flatten() {
@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn every_sound_that_ships_can_be_played() {
         for (name, file) in prompt::all_shipped() {
-            assert!(sound::of_wav(file).is_ok_and(|samples| samples.len() > 1_000), "{name}");
+            assert!(audio::of_wav(file).is_ok_and(|samples| samples.len() > 1_000), "{name}");
         }
     }
 }

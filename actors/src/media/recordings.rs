@@ -9,9 +9,9 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use tandem_media::audio::{self, SECONDS_MAX};
 use tandem_media::g711::Law;
 use tandem_media::plan::MediaPlan;
-use tandem_media::sound::{self, SECONDS_MAX};
 use tandem_state::config::Taken;
 use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
 use tandem_switching::call::NAME;
@@ -256,7 +256,7 @@ impl Recordings {
 async fn put(shared: &Shared, tenant: TenantId, taken: Taken, said: &[u8]) -> bool {
     let id = taken.id().to_owned();
     let longest = said.get(..SECONDS_MAX * 8_000).unwrap_or(said);
-    let sound = match shared.cluster.keep_file(sound::wav_of(longest, taken.channels())).await {
+    let sound = match shared.cluster.keep_file(audio::wav_of(longest, taken.channels())).await {
         Ok(sound) => sound,
         Err(error) => {
             tracing::warn!(id, %error, "a recording waits on this node's disk");

@@ -1,7 +1,7 @@
 //! What nodes say to each other about calls. Fields and variants are only added.
 
 use bytes::Bytes;
-use tandem_record::{Record, Rules};
+use tandem_encoding::{Record, Rules};
 use tandem_state::config::Taken;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{BindingKey, CallEpoch, CallId, Cause, Flow, NodeEpoch, PhoneStatus, TenantId};
@@ -126,10 +126,10 @@ pub(crate) enum Told {
 
 /// Bytes for the wire.
 pub(crate) fn encode<T: Record>(value: &T) -> Bytes {
-    tandem_record::encode(value).into()
+    tandem_encoding::encode(value).into()
 }
 
 /// A value from another node, if it is one. What a later release added to it is skipped.
 pub(crate) fn decode<T: Record>(bytes: &[u8]) -> Option<T> {
-    tandem_record::decode_skipping(bytes, Rules(NEWEST_APPLY_VERSION)).ok()
+    tandem_encoding::decode_skipping(bytes, Rules(NEWEST_APPLY_VERSION)).ok()
 }

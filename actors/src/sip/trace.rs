@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tandem_record::Record;
+use tandem_encoding::Record;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::{CallId, ClusterTime, Flow, NodeId};

@@ -9,7 +9,7 @@ use tandem_state::TenantId;
 use tandem_state::config::{Proxy, Trunk};
 use tandem_switching::endpoint::transport::{in_log, in_sip};
 use tandem_switching::routing::trunks::Hop;
-use tandem_transport::names::{NameError, Names, Place, Wanted};
+use tandem_transport::dns::{NameError, Names, Place, Wanted};
 
 use crate::shared::Shared;
 

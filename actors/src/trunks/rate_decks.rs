@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use tandem_record::{Rules, decode};
+use tandem_encoding::{Rules, decode};
 use tandem_state::FileHash;
 use tandem_state::billing::rates::Rates;
 use tandem_state::tables::NEWEST_APPLY_VERSION;

@@ -9,13 +9,13 @@ use tandem_state::{ClusterTime, Command, EntryKind, NewEntry, Reply, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::answer::{Answer, Gone};
 use crate::api::Api;
 use crate::change::{Change, Order, carry_out};
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView};
 

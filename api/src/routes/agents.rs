@@ -6,12 +6,12 @@ use tandem_state::{Absence, AgentState, ClusterTime, Command, State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::change::{Change, carry_out};
 use crate::freshness::Freshness;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::response::Answer;
 use crate::session::Session;
 use crate::time::rfc3339;
 

@@ -1,11 +1,11 @@
 //! Who changed what.
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
+use crate::response::Answer;
 use crate::session::Session;
 use crate::views::AuditView;
 

@@ -7,14 +7,14 @@ use std::time::Duration;
 use tandem_state::{Call, CallId, LegDirection, State, TenantId};
 
 use super::Shared;
-use crate::answer::{Answer, Gone};
 use crate::api::Api;
-use crate::audits::Writing;
+use crate::audit_queue::Writing;
 use crate::change::{Order, audit};
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::{BusyView, CallView};
 

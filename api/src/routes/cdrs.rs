@@ -6,12 +6,12 @@ use tandem_state::{Cdr, ClusterTime, TenantId};
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::api::Api;
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::Answer;
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::CdrView;

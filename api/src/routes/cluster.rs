@@ -8,9 +8,9 @@ use tandem_state::{Role, is_node_name};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::change::{Change, Order, note};
 use crate::problem::Problem;
+use crate::response::Answer;
 use crate::session::Session;
 use crate::views::{CheckupView, ClusterKeyView, HashView, InvitationView, StatusView};
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::ConfigChange;
 use tandem_state::config::apply_file::WantedConfig;
@@ -12,13 +12,13 @@ use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::api::Api;
 use crate::change::{Change, carry_out};
-use crate::edge::Here;
+use crate::config_edge::Here;
 use crate::freshness::Freshness;
 use crate::problem::Problem;
 use crate::query::Query;
+use crate::response::Answer;
 use crate::session::Session;
 
 /// Changes of one command, encoded: an entry of the log must not hold up the heartbeats behind it.

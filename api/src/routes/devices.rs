@@ -10,12 +10,12 @@ use tandem_state::{Command, State, TenantId};
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::change::{Upload, carry_out};
-use crate::edge::Here;
+use crate::config_edge::Here;
+use crate::csv_table::{BadTable, delimiter, plain};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::table::{BadTable, delimiter, plain};
+use crate::response::Answer;
 use crate::views::DeviceImportView;
 
 /// What a list may leave out.

@@ -4,10 +4,10 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::freshness::Freshness;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::Answer;
 use crate::session::Session;
 use crate::views::ExplainedView;
 

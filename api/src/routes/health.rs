@@ -6,8 +6,8 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::problem::Problem;
+use crate::response::Answer;
 
 /// All is well.
 #[derive(Debug, Serialize, ToSchema)]

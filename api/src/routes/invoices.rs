@@ -4,17 +4,17 @@ use std::ops::Bound;
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_invoice::Document;
+use tandem_billing::Document;
 use tandem_state::TenantId;
 use tandem_state::config::Invoice;
 
 use super::{Shared, blocking};
-use crate::answer::Answer;
 use crate::api::Api;
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::Answer;
 use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
 

@@ -7,11 +7,11 @@ use tandem_state::{Command, NodeId, State};
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::answer::{Answer, Gone};
 use crate::api::Api;
 use crate::change::{Order, note};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::{DrainView, node_name};
 

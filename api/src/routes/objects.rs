@@ -5,18 +5,18 @@ use std::io;
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_media::sound;
+use tandem_media::audio;
 use tandem_state::config::{ConfigChange, Object};
 use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};
-use crate::answer::{Answer, Gone};
 use crate::api::Api;
 use crate::change::{Order, Upload, carry_out};
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::ObjectView;
 
@@ -61,7 +61,7 @@ pub(crate) async fn put(
     let (id, _) = session.tenant(&tenant)?;
     let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
     let (bytes, checked) = blocking(move || {
-        let checked = if bytes.starts_with(PDF) { Ok(()) } else { sound::of_wav(&bytes).map(drop) };
+        let checked = if bytes.starts_with(PDF) { Ok(()) } else { audio::of_wav(&bytes).map(drop) };
         (bytes, checked)
     })
     .await?;

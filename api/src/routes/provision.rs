@@ -12,7 +12,7 @@ use tandem_state::{Command, Principal, Role, State, TenantId};
 
 use super::Shared;
 use crate::api::Api;
-use crate::edge::Here;
+use crate::config_edge::Here;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::token;

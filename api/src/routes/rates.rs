@@ -3,21 +3,21 @@
 use std::time::Duration;
 
 use serde::Deserialize;
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::billing::rates::{PriceChange, Rates};
 use tandem_state::config::{ConfigChange, RateDeck, RateTable};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 use utoipa::IntoParams;
 
 use super::{Shared, blocking};
-use crate::answer::{Answer, Gone};
 use crate::api::Api;
 use crate::change::{Order, Upload, carry_out};
 use crate::freshness::Freshness;
 use crate::page::List;
-use crate::price_list::{self, PriceList};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::rate_deck_import::{self, PriceList};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{PriceChangeView, RateImportView, RateVersionView};
@@ -69,7 +69,8 @@ pub(crate) async fn import(
         return Err(Problem::bad_parameter("since", "is over: calls were charged by another list then"));
     }
     let named: Vec<String> = map.split(',').filter(|pair| !pair.is_empty()).map(str::to_owned).collect();
-    let PriceList { rates, unread } = blocking(move || price_list::read(&bytes, &named, &currency)).await??;
+    let PriceList { rates, unread } =
+        blocking(move || rate_deck_import::read(&bytes, &named, &currency)).await??;
     let former = before(&api, &session.view, &deck, since).await?;
     let (rates, view) = blocking(move || {
         let rates = Rates::from_iter(rates);
@@ -108,8 +109,8 @@ async fn before(api: &Api, view: &State, deck: &str, at: ClusterTime) -> Result<
     let bytes = api.cluster.file(table.file).await.map_err(|_| Problem::internal())?;
     let bytes =
         bytes.ok_or_else(|| Problem::unavailable("no node that answers has the former price list"))?;
-    let rules = tandem_record::Rules(tandem_state::tables::NEWEST_APPLY_VERSION);
-    blocking(move || tandem_record::decode(&bytes, rules)).await?.map_err(|_| Problem::internal())
+    let rules = tandem_encoding::Rules(tandem_state::tables::NEWEST_APPLY_VERSION);
+    blocking(move || tandem_encoding::decode(&bytes, rules)).await?.map_err(|_| Problem::internal())
 }
 
 fn compared(rates: &Rates, former: &Rates) -> RateImportView {

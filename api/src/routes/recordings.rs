@@ -7,12 +7,12 @@ use tandem_state::config::Recording;
 use utoipa::ToSchema;
 
 use super::{Shared, calls, objects, resources};
-use crate::answer::{Answer, Gone};
 use crate::change::{Change, Order, audit, carry_out};
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::RecordingView;
 

@@ -5,12 +5,12 @@ use std::ops::Bound;
 use tandem_state::{Binding, BindingKey, TenantId};
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::api::Api;
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::Answer;
 use crate::session::Session;
 use crate::views::RegistrationView;
 

@@ -12,11 +12,11 @@ use utoipa::ToSchema;
 
 use super::account::look_back;
 use super::{Shared, blocking};
-use crate::answer::Answer;
 use crate::api::Api;
 use crate::change::{Change, carry_out};
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::response::Answer;
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{RerateView, RerateViewItem};

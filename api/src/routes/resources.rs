@@ -9,14 +9,14 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::Shared;
-use crate::answer::{Answer, Gone};
 use crate::api::Api;
 use crate::change::{Change, Order, carry_out, unfit};
-use crate::edge::Here;
+use crate::config_edge::Here;
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 
 /// What of an object is given in the body.

@@ -5,10 +5,10 @@ use tandem_state::{Cdr, Command, Refusal};
 use utoipa::ToSchema;
 
 use super::{Shared, blocking};
-use crate::answer::Answer;
 use crate::api::Api;
 use crate::change::{Change, own_key};
 use crate::problem::Problem;
+use crate::response::Answer;
 use crate::session::Session;
 use crate::views::SalvageView;
 

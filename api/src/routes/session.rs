@@ -17,9 +17,9 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::api::Api;
 use crate::change::Plain;
-use crate::edge::Here;
-use crate::guests::Guest;
-use crate::people::{self, Party};
+use crate::config_edge::Here;
+use crate::connections::Guest;
+use crate::login::{self, Party};
 use crate::problem::Problem;
 use crate::rights;
 use crate::server::OverTls;
@@ -160,7 +160,7 @@ pub(crate) async fn open(
         LoginBody { token: None, email: Some(email), password: Some(password), code } => {
             let email = User::plain_key(&email);
             let is_known =
-                cookie(&headers, BROWSER).is_some_and(|shown| people::is_friend(&api.cluster, &email, shown));
+                cookie(&headers, BROWSER).is_some_and(|shown| login::is_friend(&api.cluster, &email, shown));
             let (parties, from) = match is_known {
                 true => (vec![Party::Friend(email.clone())], None),
                 false => (Party::unknown(guest.from(), &email), Some(guest.from())),
@@ -184,7 +184,7 @@ fn used_up() -> Problem {
 /// Who guessed too often has to wait.
 pub(super) fn may_try(api: &Api, parties: &[Party]) -> Result<(), Problem> {
     let wait = api.guesses.wait(parties, Instant::now());
-    if wait > Duration::ZERO { Err(people::wait_for(wait)) } else { Ok(()) }
+    if wait > Duration::ZERO { Err(login::wait_for(wait)) } else { Ok(()) }
 }
 
 /// Who has this address, if the password and the code are right; and which code it was.
@@ -201,7 +201,7 @@ async fn proved<'a>(
     let wrong = || Problem::unauthorized("the address, the password or the code is wrong");
     let known = view.index.claims.get(&(Kind::User, email.to_owned()));
     let known = known.and_then(|(owner, key)| Some((*owner, view.find::<User>(*owner, key)?)));
-    let is_right = people::knows_password(known.map(|(_, user)| user), password, from).await;
+    let is_right = login::knows_password(known.map(|(_, user)| user), password, from).await;
     // Who was sent away has not tried.
     let is_right = is_right.inspect_err(|_| api.guesses.was_right(parties))?;
     let (owner, user) = known.filter(|_| is_right).ok_or_else(wrong)?;
@@ -218,7 +218,7 @@ async fn proved<'a>(
 }
 
 pub(super) fn step_of(user: &User, code: &str, view: &State) -> Option<u64> {
-    people::step_of_code(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
+    login::step_of_code(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
 }
 
 /// A session for whom `like` speaks; by `with` its proof is used up.
@@ -257,7 +257,7 @@ async fn begin(
         api.cluster.propose(Principal::Token(by.clone()), None, Command::Configure { changes }).await?;
     committed.outcome?;
     let session = LoggedIn { secret, owner, token, view: api.cluster.view() };
-    let known = people::friend(&api.cluster, &session.token.user);
+    let known = login::friend(&api.cluster, &session.token.user);
     let known = (!session.token.user.is_empty()).then(|| set_cookie(BROWSER, &known, KNOWN_S, tls));
     let cookies =
         AppendHeaders([set_cookie(SESSION, &session.secret, LASTS_S, tls)].into_iter().chain(known));

@@ -6,12 +6,12 @@ use serde_json::{Map, Value};
 use tandem_state::config::Tenant;
 
 use super::{Shared, resources};
-use crate::answer::{Answer, Gone};
 use crate::change::{Change, Order};
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 
 /// The tenants that the token may see.

@@ -8,12 +8,12 @@ use tandem_state::{Command, State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::answer::{Answer, Gone};
 use crate::change::{Change, Order, carry_out};
 use crate::freshness::Freshness;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::token;
 use crate::views::{NewTokenView, TokenView};

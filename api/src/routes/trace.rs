@@ -6,10 +6,10 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::answer::Answer;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Query;
+use crate::response::Answer;
 use crate::session::Session;
 use crate::switch::TraceWanted;
 use crate::views::SipMessageView;

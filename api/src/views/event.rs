@@ -172,7 +172,7 @@ impl EventView {
                 self.cause = Some(word(phone.why));
             }
             EventKind::BanAdded(address) | EventKind::BanLifted(address) => {
-                self.address = Some(tandem_places::written(*address));
+                self.address = Some(tandem_fair_slots::written(*address));
             }
             EventKind::ExtensionSuspected(extension, why) | EventKind::ExtensionBlocked(extension, why) => {
                 self.extension = Some(extension.clone());

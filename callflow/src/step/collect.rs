@@ -1,15 +1,15 @@
 //! `collect`: the caller types a number.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Named, Wish};
+use crate::dtmf_input::{self, Typing};
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
-use crate::typing::{self, Typing};
-use crate::values::is_name;
+use crate::variables::is_name;
 
 /// Asks for digits and keeps them under a name, for steps that follow. `#` ends them, `*` begins anew. They are in no log.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -54,7 +54,7 @@ impl Kind for Collect {
     const OUTCOMES: &'static str = "done, timeout, invalid";
 
     fn check(&self, _: &Then) -> Result<(), String> {
-        typing::check(&self.prompt, self.tries, self.timeout)?;
+        dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
         if !is_name(&self.name) {
             return Err("`as` is 1 to 32 of a-z, 0-9 and '_'".to_owned());
         }

@@ -1,12 +1,12 @@
 //! `dial`: extensions ring.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Named, Wish};
+use crate::duration::Span;
 use crate::graph::Then;
-use crate::span::Span;
 
 /// Rings extensions; the first answer takes the call. They ring all at once, unless told otherwise.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]

@@ -1,12 +1,12 @@
 //! `fax`: a machine sends a fax, or takes one.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Named, Wish};
+use crate::duration::Span;
 use crate::graph::Then;
-use crate::span::Span;
 
 /// Takes a fax for an extension, which has it among its messages, and by e-mail where it has an address.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]

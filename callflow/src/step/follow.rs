@@ -1,14 +1,14 @@
 //! `follow`: a call goes after a person, and he is told who calls before he takes it.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::transfer::is_number;
 use super::{Dial, Event, Kind, Wish};
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
 
 /// Asks the caller for his name, and rings mobiles or other phones. Who answers hears the name and takes the call by pressing 1. Without
 /// that nobody is put through, so that no mobile's own voicemail gets the call.

@@ -1,13 +1,13 @@
 //! `http`: a server of the customer's says what comes next.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Wish};
+use crate::duration::Span;
 use crate::graph::{Then, is_name as is_outcome};
-use crate::span::Span;
-use crate::values::{Values, is_name};
+use crate::variables::{Values, is_name};
 
 /// Asks a server by POST with `{"call", "from", "to", "values": {...}}`, and takes `{"outcome": "passed", "values": {"mark": "87"}}` as its answer.
 /// Both parts of that may be left out; the outcome is then `done`.

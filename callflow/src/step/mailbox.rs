@@ -1,13 +1,13 @@
 //! `mailbox`: callers hear the messages that were left for them.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Mail, Wish};
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
 
 /// Plays the messages in the caller's own voicemail, new ones first: 1 repeats, 2 goes on, 3 deletes, `*` leaves. Who has none here, such as
 /// anybody outside, is told so.

@@ -1,14 +1,14 @@
 //! `menu`: a prompt, and a choice by digits.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Named, Wish};
+use crate::dtmf_input::{self, Typing};
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
-use crate::typing::{self, Typing};
 
 /// Plays a prompt and takes a choice. Each outcome of digits in `then` is one.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -46,7 +46,7 @@ impl Kind for Menu {
     const OUTCOMES: &'static str = "the digits of a choice, timeout, invalid";
 
     fn check(&self, then: &Then) -> Result<(), String> {
-        typing::check(&self.prompt, self.tries, self.timeout)?;
+        dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
         let longest = choices(then).map(str::len).max();
         match (self.digits, longest) {
             (_, None) => Err("the menu has no choice: name one in `then`, such as \"1\"".to_owned()),

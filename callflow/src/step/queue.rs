@@ -1,13 +1,13 @@
 //! `queue`: the caller waits until somebody has time for him.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
 
 use super::{Event, Kind, Named, Wish};
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
 use crate::speech;
 
 /// Puts the caller into the queue of this name. Whoever waits there longest is served first, whatever flow he came by. A key that `then` names

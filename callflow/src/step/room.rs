@@ -1,14 +1,14 @@
 //! `room`: the caller takes part in a conference.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Named, Wish};
+use crate::dtmf_input::Typing;
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
-use crate::typing::Typing;
 
 /// Brings the caller into the room of this name, once he has typed its PIN, if it has one. There `*6` mutes him, and lets him be heard again;
 /// for a moderator `*5` locks the room and opens it, and `*8` mutes all others.

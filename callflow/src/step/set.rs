@@ -1,7 +1,7 @@
 //! `set`: the caller changes at his phone how calls reach him.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Wish};

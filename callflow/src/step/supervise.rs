@@ -1,7 +1,7 @@
 //! `supervise`: the caller hears a colleague's call.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Wish};

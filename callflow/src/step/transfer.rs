@@ -1,7 +1,7 @@
 //! `transfer`: the caller is led on to a number.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Dial, Event, Kind, Wish};

@@ -1,13 +1,13 @@
 //! `voicemail`: a greeting, and what the caller says after the tone is kept for an extension.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Event, Kind, Named, Wish};
+use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::span::Span;
 
 /// Records a message for an extension. Any key ends it; so does hanging up.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]

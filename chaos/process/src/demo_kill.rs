@@ -3,13 +3,13 @@
 //! phones saw, but the CDR.
 
 use crate::history::{History, PhonesSeen};
-use crate::place::Place;
+use crate::network::Place;
 use crate::run::{self, Ran, tidy};
 use crate::say;
 use crate::script::Script;
 use serde_json::Value;
 use std::path::Path;
-use tandem_phones::watch::{Call, Kind, Silence};
+use tandem_phones::monitor::{Call, Kind, Silence};
 
 const SCRIPT: &str = include_str!("demo_kill/script.yaml");
 
@@ -124,7 +124,7 @@ fn cdr(history: &History, phones: &PhonesSeen, call: &Call) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariants::made_up;
+    use crate::invariants::fixture;
 
     #[test]
     fn the_script_is_sound() {
@@ -141,7 +141,7 @@ mod tests {
             account(&Ran { name: script.name.clone(), seed: 1, took, history, verdicts })
         };
         let holding = |lines: Vec<String>| lines.iter().filter(|line| line.starts_with("yes")).count();
-        assert_eq!(holding(told(made_up::history())), 4);
+        assert_eq!(holding(told(fixture::history())), 4);
         let without = told(History::default());
         assert_eq!(
             without.iter().filter(|line| line.ends_with("(nothing to judge)")).count(),
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn of_a_call_that_moved_both_nodes_and_the_silence_are_told() {
-        let history = made_up::history();
+        let history = fixture::history();
         let phones = &history.phones[0];
         let told = told(&history, phones, &phones.seen.calls[0]);
         assert!(told.contains("n1 then n2") && told.contains("nothing for 700 ms"), "{told}");

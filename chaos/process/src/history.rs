@@ -5,7 +5,7 @@ use crate::script::{Bounds, By};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use tandem_phones::watch::{Call, Seen, Silence};
+use tandem_phones::monitor::{Call, Seen, Silence};
 
 /// See the module.
 #[derive(Debug, Clone, Default)]
@@ -247,11 +247,11 @@ pub(crate) fn node_of(name: &str) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariants::made_up;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_run_in_which_nobody_saw_the_cluster_or_its_events_is_in_trouble() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         assert_eq!(history.unseen(), [""; 0]);
         history.views.clear();
         assert_eq!(history.unseen(), ["no node ever said anything of the cluster"]);

@@ -4,13 +4,13 @@
 mod applied_once;
 mod audio_gap;
 mod balance_linearizable;
-mod books_close;
 mod calls_go_on;
 mod comes_back;
 mod fenced_is_silent;
-mod hash_equal;
 #[cfg(test)]
-pub(crate) mod made_up;
+pub(crate) mod fixture;
+mod hash_equal;
+mod ledger_reconciles;
 mod memory_level;
 mod no_acknowledged_write_lost;
 pub(crate) mod nothing_left;
@@ -68,7 +68,7 @@ pub(crate) const ALL: [Invariant; 16] = [
     Invariant {
         name: "books-close",
         says: "CDRs, ledger and balance agree to the last unit on all nodes, and nothing is overspent",
-        judge: books_close::judge,
+        judge: ledger_reconciles::judge,
     },
     Invariant {
         name: "balance-linearizable",
@@ -142,7 +142,7 @@ mod tests {
 
     #[test]
     fn a_good_history_holds_everything_and_everything_looks_at_something() {
-        let history = made_up::history();
+        let history = fixture::history();
         for invariant in &ALL {
             let judgement = (invariant.judge)(&history);
             assert!(judgement.holds() && judgement.looked_at > 0, "{}: {judgement:?}", invariant.name);

@@ -8,8 +8,8 @@ mod demo_kill;
 mod faults;
 mod history;
 mod invariants;
+mod network;
 mod observe;
-mod place;
 mod report;
 mod run;
 mod script;
@@ -18,7 +18,7 @@ mod world;
 
 use anyhow::{Context, bail};
 use clap::{Args, Parser, Subcommand};
-use place::Place;
+use network::Place;
 use script::Script;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -105,7 +105,7 @@ fn run_all(args: &RunArgs) -> anyhow::Result<bool> {
     have_own_reports(&scripts, &args.scripts)?;
     if args.inside.is_none() && wants_namespaces(args)? {
         let own: Vec<OsString> = std::env::args_os().skip(1).collect();
-        let status = place::inside(&std::env::current_exe()?, &own).status().context("bash")?;
+        let status = network::inside(&std::env::current_exe()?, &own).status().context("bash")?;
         return Ok(status.success());
     }
     let place = match &args.inside {
@@ -157,8 +157,8 @@ fn have_own_reports(scripts: &[Script], paths: &[PathBuf]) -> anyhow::Result<()>
 fn wants_namespaces(args: &RunArgs) -> anyhow::Result<bool> {
     match args.namespaces {
         Namespaces::No => Ok(false),
-        Namespaces::Auto => Ok(place::namespaces_work()),
-        Namespaces::Yes if place::namespaces_work() => Ok(true),
+        Namespaces::Auto => Ok(network::namespaces_work()),
+        Namespaces::Yes if network::namespaces_work() => Ok(true),
         Namespaces::Yes => {
             bail!("network namespaces with a packet filter need root, iproute2, and nftables or iptables")
         }

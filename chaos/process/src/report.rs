@@ -143,9 +143,9 @@ mod tests {
 
     #[test]
     fn what_looked_at_nothing_is_not_counted_as_holding() {
-        let whole = ran(invariants::made_up::history());
+        let whole = ran(invariants::fixture::history());
         assert!(line(&whole).contains("16 of 16 invariants hold, 3 s"), "{}", line(&whole));
-        let mut history = invariants::made_up::history();
+        let mut history = invariants::fixture::history();
         (history.registrations, history.writes) = (Vec::new(), Vec::new());
         let poor = ran(history);
         assert!(line(&poor).contains("13 of 13 invariants hold, 3 had nothing to judge"), "{}", line(&poor));
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn a_page_names_everything_and_lets_no_name_be_markup() {
-        let page = page(&[ran(invariants::made_up::history())]);
+        let page = page(&[ran(invariants::fixture::history())]);
         assert!(page.contains("1 of 1 scripts passed") && page.contains("a&lt;b") && !page.contains("a<b"));
         assert!(page.contains("<svg") && page.contains("kill-worker n1"));
         assert!(invariants::ALL.iter().all(|one| page.contains(one.name)));

@@ -3,8 +3,8 @@
 use crate::faults::{self, Undo};
 use crate::history::{History, NodeEnd};
 use crate::invariants::{Invariant, Judgement, nothing_left};
+use crate::network::Place;
 use crate::observe::Observed;
-use crate::place::Place;
 use crate::script::{Fault, Group, Script, Step};
 use crate::workload::{self, Told, Workload};
 use crate::world::World;
@@ -288,18 +288,18 @@ pub(crate) fn tidy(dir: &Path) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariants::made_up;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_run_in_which_nothing_could_be_judged_is_in_trouble() {
         let text = "workload: {for_s: 5}\nsteps: []\ninvariants: [audio-gap, one-cdr, nothing-left]\n";
         let script = Script::parse("x", text, 1).unwrap();
-        let mut quiet = made_up::history();
+        let mut quiet = fixture::history();
         quiet.phones.clear();
         quiet.end.iter_mut().for_each(|node| node.cdrs.clear());
         judged(&script, &mut quiet);
         assert_eq!(quiet.troubles, ["nothing was judged"]);
-        let mut whole = made_up::history();
+        let mut whole = fixture::history();
         judged(&script, &mut whole);
         assert_eq!(whole.troubles, [""; 0]);
     }

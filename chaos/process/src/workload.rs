@@ -1,24 +1,24 @@
 //! What goes on while faults come and go: phones that talk, call and register, and clients that write over the API. Each is
 //! a thread that keeps what it was told; none of them asks the switch whether that is true.
 
+mod balance;
 mod calls;
-mod money;
+mod flood;
 mod registrations;
-mod strangers;
 mod writes;
 
 use crate::history::{Booking, History, PhonesSeen, Registration, Write};
 use crate::script::Script;
 use crate::world::World;
 use crate::world::content::{SHOP, TOWN};
+pub(crate) use balance::micros;
 pub(crate) use calls::flood;
-pub(crate) use money::micros;
+pub(crate) use flood::strangers;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{Scope, ScopedJoinHandle};
 use std::time::{Duration, Instant};
-pub(crate) use strangers::strangers;
-use tandem_phones::watch::{Sample, Watch};
+use tandem_phones::monitor::{Sample, Watch};
 
 /// A run of phones, and who they are.
 pub(crate) struct Running<'scope> {
@@ -50,7 +50,7 @@ pub(crate) struct Outcome {
     pub(crate) troubles: Vec<String>,
 }
 
-/// Where phones are (see [`Place::phones`](crate::place::Place::phones)): each group of standing calls is at the host of its
+/// Where phones are (see [`Place::phones`](crate::network::Place::phones)): each group of standing calls is at the host of its
 /// number, from 0.
 const SHORT_HOST: usize = 10;
 const FLOOD_HOST: usize = 11;
@@ -137,7 +137,7 @@ impl<'scope> Workload<'scope> {
         // A client stands still with the node that it asks: one for each node.
         let rate = script.workload.writes_per_second / 3.0;
         for client in 0..3 {
-            self.others.push(scope.spawn(move || money::keep_on(world, client, told, clock)));
+            self.others.push(scope.spawn(move || balance::keep_on(world, client, told, clock)));
             if rate > 0.0 {
                 self.others.push(scope.spawn(move || writes::keep_on(world, (client, rate), told, clock)));
             }

@@ -5,7 +5,7 @@ pub(crate) mod content;
 mod process;
 
 use crate::api::{Api, Order};
-use crate::place::Place;
+use crate::network::Place;
 use crate::script::Group;
 use crate::workload::PAYING_HOST;
 use anyhow::{Context, bail};

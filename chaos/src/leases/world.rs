@@ -7,7 +7,7 @@ mod work;
 
 use std::collections::BTreeMap;
 
-use tandem_record::Rules;
+use tandem_encoding::Rules;
 use tandem_state::nodes::lease::Standing;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
@@ -17,8 +17,8 @@ use tandem_state::{
 
 use super::node::Node;
 use super::{Faults, Mutant, Options, Report};
-use crate::agenda::Agenda;
-use crate::office::Office;
+use crate::model_leader::Office;
+use crate::scheduler::Agenda;
 use crate::world::Random;
 pub(crate) use work::{Idle, Work};
 

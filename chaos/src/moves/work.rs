@@ -12,11 +12,11 @@ use tandem_switching::Now;
 use tandem_switching::call::Input;
 use tandem_switching::requests::task;
 
-use super::people::PHONES_MAX;
+use super::callers::PHONES_MAX;
+use super::observer::Witness;
 use super::phone::{Phone, extension};
 use super::process::Process;
 use super::wire::{Packet, Tell};
-use super::witness::Witness;
 use super::{Mutant, Report};
 use crate::leases::{Happening, Work, World};
 

@@ -8,8 +8,8 @@ use tandem_state::config::{
 use tandem_state::*;
 
 use super::Options;
+use super::observer::{Caller, Witness};
 use super::records::{NODE, TENANT, flow, leg, new_call, stands, waits};
-use super::witness::{Caller, Witness};
 use crate::world::Random;
 use crate::world::cluster::record;
 

@@ -16,8 +16,8 @@ use tandem_state::{Command, Incarnation, Mark, NodeId, NodeRecord, Outcome, Prop
 use super::history::{History, request};
 use super::trace::Trace;
 use super::{Failure, Options, Random, Report, View, Workload, checks};
-use crate::agenda::Agenda;
-use crate::office::Office;
+use crate::model_leader::Office;
+use crate::scheduler::Agenda;
 use node::Node;
 
 /// Peace after the working time: everything in flight must be answered within it.

@@ -1,6 +1,6 @@
 //! A node's replica: the real state, the snapshot and archive that outlive a crash.
 
-use tandem_record::Rules;
+use tandem_encoding::Rules;
 use tandem_state::archive::{ArchiveRecord, Stream};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Applied, Batch, State};

@@ -1,7 +1,7 @@
 //! What must hold. Each check says what does not.
 
 pub(crate) mod leases;
-pub(crate) mod linear;
+pub(crate) mod linearizability;
 pub(crate) mod once;
 pub(crate) mod recovery;
 pub(crate) mod replicas;

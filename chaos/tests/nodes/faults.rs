@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tandem_chaos::agenda::Agenda;
+use tandem_chaos::scheduler::Agenda;
 use tandem_chaos::world::Random;
 
 use crate::world::World;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::checks::{Checked, leases, linear, once, recovery, replicas};
+use crate::checks::{Checked, leases, linearizability, once, recovery, replicas};
 use crate::clients::{Clients, genesis, put, read};
 use crate::faults::{Count, Faults};
 use crate::record::Record;
@@ -88,7 +88,7 @@ pub(crate) fn run(seed: u64, options: Options) -> Result<Report, Failure> {
     let view = world.on(0, async move { read(&node).await });
     let view = view.ok_or_else(|| of("recovery")("no read after all was mended".into()))?;
     record.read_all(&view);
-    let (operations, open) = linear::histories(&record).map_err(of("linear"))?;
+    let (operations, open) = linearizability::histories(&record).map_err(of("linear"))?;
     replicas::same_state(&mut world).map_err(of("replicas"))?;
     let archived = replicas::same_archive(&mut world).map_err(of("replicas"))?;
     let state = world.node(0).expect("it runs").view();

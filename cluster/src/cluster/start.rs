@@ -17,7 +17,7 @@ use crate::files;
 use crate::leadership::election::{self, Observed};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::Heard;
-use crate::leadership::{abdicate, leader, slow_disk};
+use crate::leadership::{leader, slow_disk, transfer};
 use crate::membership::identity::{DirectoryLock, Identity, IdentityError, raise_incarnation};
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
@@ -32,12 +32,11 @@ use crate::raft::machine::Machine;
 use crate::raft::network::Network;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::recovery::directory;
-use crate::reports::books::{self, Verdict};
+use crate::reports::reconciliation::{self, Verdict};
 use crate::rpc::client::{Caller, Peers};
 use crate::rpc::handshake::{Client, Start, random_number};
 use crate::rpc::net::{FORMER_WAIT, Listener, bound};
 use crate::rpc::server::serve;
-use crate::rules;
 use crate::security::secrets::{Secrets, SecretsError, was_removed};
 use crate::security::{keys, renewal};
 use crate::shared::Shared;
@@ -47,6 +46,7 @@ use crate::storage::fetch::Fetch;
 use crate::storage::files::Files;
 use crate::storage::health::Health;
 use crate::storage::segment::SegmentError;
+use crate::version;
 
 /// A node that was started.
 pub(crate) struct Running {
@@ -163,7 +163,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::vital(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
     tasks::vital(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
     tasks::restarted(&node, "raft-leader", leader::tend);
-    tasks::restarted(&node, "raft-leadership-transfer", abdicate::tend);
+    tasks::restarted(&node, "raft-leadership-transfer", transfer::tend);
     tasks::restarted(&node, "raft-leader-watch", election::watch);
     tasks::restarted(&node, "member-addresses", follow_addresses);
     tasks::restarted(&node, "member-announcement", member::announce);
@@ -173,7 +173,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "cluster-keys", keys::tend);
     tasks::restarted(&node, "node-names", names::tend);
     tasks::restarted(&node, "lost-nodes", lost::look);
-    tasks::restarted(&node, "ledger-reconciliation", books::tend);
+    tasks::restarted(&node, "ledger-reconciliation", reconciliation::tend);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");
     Ok(Running {
         node,
@@ -269,7 +269,7 @@ fn record(
         sip_advertise: config.sip_advertise.clone(),
         api_url: config.api_url.clone(),
         version: config.version.clone(),
-        apply_version: rules::newest(),
+        apply_version: version::newest(),
         draining: false,
         drain_reason: String::new(),
     }

@@ -12,8 +12,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::TransferLeaderRequest;
-use tandem_record::Record;
-use tandem_record::encode;
+use tandem_encoding::Record;
+use tandem_encoding::encode;
 use tandem_state::NodeId;
 
 use crate::node::Node;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tandem_state::{Batch, ClusterTime, Command, NodeId, Principal, Proposal};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -22,7 +22,7 @@ use crate::leadership::preference::Reign;
 use crate::node::Node;
 use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
 use crate::raft::{LogBatch, Types};
-use crate::rules;
+use crate::version;
 
 /// Proposals from one node, waiting to be put into an entry.
 pub(crate) struct Submission {
@@ -259,7 +259,7 @@ fn raise_rules(node: &Arc<Node>, raised: &mut Option<Instant>) {
     let membership = node.shared.membership.load();
     let of_member = |id: u64| view.nodes.records.get(&NodeId(id)).map_or(0, |record| record.apply_version);
     let lowest = membership.membership().nodes().map(|(id, _)| of_member(*id)).min().unwrap_or(0);
-    let to = lowest.min(rules::newest());
+    let to = lowest.min(version::newest());
     if to <= view.apply_version || raised.is_some_and(|at| at.elapsed() < RAISE_PAUSE) {
         return;
     }

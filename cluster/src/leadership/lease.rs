@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use imbl::OrdMap;
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::nodes::lease::{Belief, Holder, Standing, Terms, Watcher};
 use tandem_state::{
     Command, Incarnation, LeaseRecord, Mark, NodeEpoch, NodeId, NodeRecord, Origin, Principal, Proposal,
@@ -21,7 +21,7 @@ use crate::leadership::clock::boot_us;
 use crate::leadership::leader::{NotLeader, Submission};
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::rules::{self, read_message};
+use crate::version::{self, read_message};
 
 /// This node's own lease: a cheap handle without a lock, to be asked at the moment of acting.
 #[derive(Clone)]
@@ -203,7 +203,7 @@ impl Node {
         let (node, incarnation) = (self.id(), self.shared.incarnation);
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
         let mut command = self.with_mark(command);
-        rules::follow(&mut command, self.shared.view.load().apply_version).map_err(|_| nobody)?;
+        version::follow(&mut command, self.shared.view.load().apply_version).map_err(|_| nobody)?;
         let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
         if leader == node {
             return tokio::time::timeout(self.timing.disk_wait(), self.submit_lease(proposal))

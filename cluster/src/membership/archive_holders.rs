@@ -5,15 +5,15 @@
 
 use std::time::Duration;
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::NodeId;
 use tandem_state::archive::StreamHead;
 
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::rules::read_message;
 use crate::storage::archive::READING;
 use crate::storage::archive::record::STREAMS;
+use crate::version::read_message;
 
 /// The heads of what a node has whole, or why it has not. One of an older release knows fewer streams.
 pub(crate) type ArchiveHeads = Result<Vec<StreamHead>, String>;

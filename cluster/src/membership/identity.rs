@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use tandem_state::{ClusterId, Incarnation, NodeId, Role};
 
 use crate::storage::segment::{SegmentError, replace_file, sync_directory};

@@ -7,16 +7,16 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tandem_record::Record;
-use tandem_record::encode;
+use tandem_encoding::Record;
+use tandem_encoding::encode;
 use tandem_state::{ClusterId, Role};
 use tokio::time::Instant;
 
 use crate::cluster::InviteError;
 use crate::membership::identity::{from_hex, to_hex};
 use crate::rpc::handshake::{Key, Refused, random, random_number};
-use crate::rules::read_message;
 use crate::security::tls::Pin;
+use crate::version::read_message;
 
 /// What a join token says.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

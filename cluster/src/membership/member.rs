@@ -5,14 +5,14 @@ mod change;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tandem_state::{Command, NodeId, Principal};
 use tokio::time::Instant;
 
 use crate::cluster::MemberError;
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::rules::read_message;
+use crate::version::read_message;
 
 /// What may be asked of the leader.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::{Command, NodeId, Principal, Proposal, Refusal};
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -15,7 +15,7 @@ use crate::leadership::leader::{NotLeader, Submission};
 use crate::node::Node;
 use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
 use crate::rpc::Method;
-use crate::rules::{self, read_message};
+use crate::version::{self, read_message};
 
 /// Proposals in one group.
 const GROUP_MAX: usize = 512;
@@ -72,7 +72,7 @@ impl Node {
     ) -> Result<Committed, ProposeError> {
         let is_active = self.await_version(&principal, &command).await;
         let view = self.shared.view.load();
-        if let Err(refusal) = is_active.and_then(|()| rules::follow(&mut command, view.apply_version)) {
+        if let Err(refusal) = is_active.and_then(|()| version::follow(&mut command, view.apply_version)) {
             return Ok(Committed { position: view.position, outcome: Err(refusal) });
         }
         drop(view);
@@ -112,7 +112,7 @@ impl Node {
     /// within moments then: after a new cluster's start, and after the last node's upgrade.
     async fn await_version(&self, principal: &Principal, command: &Command) -> Result<(), Refusal> {
         let active = || self.shared.view.load().apply_version;
-        let Some(needs) = rules::needed_by(principal, command, active()) else { return Ok(()) };
+        let Some(needs) = version::needed_by(principal, command, active()) else { return Ok(()) };
         let is_supported =
             || self.shared.view.load().nodes.records.values().all(|node| node.apply_version >= needs);
         let deadline = Instant::now() + VERSION_WAIT;

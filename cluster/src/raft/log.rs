@@ -15,11 +15,11 @@ use super::index::{Found, LogIndex};
 use super::log_io::{Ask, Head, LogIo, LogRecord};
 use super::{Entry, LogId, Types, Vote};
 use crate::membership::identity;
-use crate::rules::read_stored;
 use crate::storage::disk::Disk;
 use crate::storage::health::Health;
 use crate::storage::segment::{Location, Reader, SegmentError, Segments};
 use crate::storage::thread;
+use crate::version::read_stored;
 
 /// The Raft log and vote. Clones are handles of the same.
 #[derive(Clone)]

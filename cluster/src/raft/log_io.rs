@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use openraft::storage::IOFlushed;
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tokio::sync::oneshot;
 
 use super::index::LogIndex;

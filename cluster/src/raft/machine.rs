@@ -7,19 +7,19 @@ use std::time::Instant;
 use futures_util::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
-use tandem_record::Unreadable;
+use tandem_encoding::Unreadable;
 use tandem_state::archive::Archived;
 use tandem_state::{Batch, Command, Refusal, State};
 
 use super::snapshot::{SnapshotFile, SnapshotFiles};
 use super::{LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
-use crate::rules;
 use crate::shared::Shared;
 use crate::storage::archive::ArchiveError;
 use crate::storage::archive::record::STREAMS;
 use crate::storage::archive::store::{ArchiveStore, ArchiveSync};
 use crate::storage::fetch::Fetch;
 use crate::storage::health::{Health, Part};
+use crate::version;
 
 /// The state machine; only openraft has it.
 pub(crate) struct Machine {
@@ -88,7 +88,7 @@ impl Machine {
 
     /// A release that is older than the rules in force has to stop: its rules would make another state of the entry.
     fn check_rules(&self) -> Result<(), Refusal> {
-        let (in_force, newest) = (self.state.apply_version, rules::newest());
+        let (in_force, newest) = (self.state.apply_version, version::newest());
         if in_force <= newest { Ok(()) } else { Err(Refusal::TooOld { in_force, newest }) }
     }
 

@@ -4,7 +4,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use super::Types;
 use super::records::{EntryRecord, LogIdRecord, VoteRecord};

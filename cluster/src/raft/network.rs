@@ -12,7 +12,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend};
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tandem_state::NodeId;
 
 use super::messages::{Append, Appended, AskVote, Transfer, Transferred, Voted};
@@ -22,7 +22,7 @@ use super::{Snapshot, Types, Vote};
 use crate::rpc::Method;
 use crate::rpc::client::Peers;
 use crate::rpc::peer::PeerError;
-use crate::rules::read_message;
+use crate::version::read_message;
 
 /// Makes a client for each target.
 pub(crate) struct Network {

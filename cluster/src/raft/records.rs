@@ -10,11 +10,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, EntryPayload, Membership};
-use tandem_record::{Record, Unreadable, encode};
+use tandem_encoding::{Record, Unreadable, encode};
 use tandem_state::Batch;
 
 use super::{Entry, LogId, SnapshotMeta, StoredMembership, Vote};
-use crate::rules;
+use crate::version;
 
 /// What a log entry holds. Cloning shares it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(crate) struct LogBatch {
 impl LogBatch {
     /// What these bytes say; if a later release wrote them, that is found when they are to be applied.
     pub(crate) fn of_bytes(bytes: Bytes) -> LogBatch {
-        let read = rules::read_stored(&bytes).map(Arc::new);
+        let read = version::read_stored(&bytes).map(Arc::new);
         LogBatch { bytes, read }
     }
 

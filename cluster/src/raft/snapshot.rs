@@ -14,14 +14,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
-use tandem_record::{Rules, encode};
+use tandem_encoding::{Rules, encode};
 use tandem_state::State;
 
 use super::records::SnapshotMetaRecord;
 use super::{Snapshot, SnapshotMeta};
-use crate::rules::{is_newer_snapshot, newest, read_stored};
 use crate::storage::disk::{Disk, put_in_place};
 use crate::storage::segment::SegmentError;
+use crate::version::{is_newer_snapshot, newest, read_stored};
 use writing::Writing;
 
 const MAGIC: &[u8; 8] = b"TANDEMP1";

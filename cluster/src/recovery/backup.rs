@@ -4,8 +4,8 @@
 //! sealed by; all of it sealed by a passphrase ([`seal`]). A restored cluster has another id and another CA: nodes and certificates of
 //! the old one mean nothing to it, so that both may live. It has the old one's cluster keys, for what they seal.
 
+mod encryption;
 mod format0;
-mod seal;
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -16,8 +16,8 @@ use std::sync::Arc;
 use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, Membership};
 use sha2::{Digest, Sha256};
-use tandem_record::Record;
-use tandem_record::{Rules, encode};
+use tandem_encoding::Record;
+use tandem_encoding::{Rules, encode};
 use tandem_state::archive::Stream;
 use tandem_state::{
     Batch, ClusterId, ClusterTime, Command, FileHash, Incarnation, NodeId, Origin, Principal, Proposal, State,
@@ -31,11 +31,11 @@ use crate::node::Node;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::rpc::handshake::Key;
-use crate::rules::{is_newer, is_newer_snapshot, newest, read_stored};
 use crate::storage::archive::record::{STREAMS, Stored};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
-use seal::{OpenError, Opener, Sealer};
+use crate::version::{is_newer, is_newer_snapshot, newest, read_stored};
+use encryption::{OpenError, Opener, Sealer};
 
 /// What a backup is of.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

@@ -6,9 +6,9 @@ use crate::cluster::StartError;
 use crate::membership::identity;
 use crate::raft::log_io::LogRecord;
 use crate::recovery::relocate;
-use crate::rules::{is_newer, read_stored};
 use crate::storage::archive::record::Stored;
 use crate::storage::segment::first_record;
+use crate::version::{is_newer, read_stored};
 
 /// Call this before anything opens the stores, because opening them repairs and extends their files.
 pub(crate) fn check(data: &Path) -> Result<(), StartError> {

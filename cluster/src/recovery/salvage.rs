@@ -4,16 +4,16 @@
 
 use std::path::Path;
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::archive::{ArchiveRecord, Fact, Stream};
 use tandem_state::{Cdr, ClusterId};
 
 use crate::cluster::StartError;
 use crate::config::Timing;
 use crate::membership::identity::{from_hex, to_hex};
-use crate::recovery::rescue::Rescue;
-use crate::rules::read_stored;
+use crate::recovery::force_quorum::Rescue;
 use crate::storage::archive::store::ArchiveStore;
+use crate::version::read_stored;
 
 /// What was found.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use tandem_state::{ClusterId, NodeId, Role};
 
 /// The cluster as one node sees it. Serialises to what `cluster status -o json` prints.

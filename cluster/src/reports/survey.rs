@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::{Command, NodeId, Principal, Role, State};
 use tokio::time::Instant;
 
@@ -14,7 +14,7 @@ use crate::reports::status::{
 };
 use crate::rpc::Method;
 use crate::rpc::service::Pong;
-use crate::rules::read_message;
+use crate::version::read_message;
 
 impl Node {
     /// See `Cluster::status`.

@@ -10,7 +10,7 @@ use std::io;
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tandem_state::{ClusterId, Incarnation, NodeId, Role};
 
 use super::wire::{decode_plain, read_bytes, read_plain, write_plain};

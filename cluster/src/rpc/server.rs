@@ -14,7 +14,7 @@ use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::Instant;
 
 use super::handshake::{Gate, HandshakeError, Hello, Purpose, receive};
-use super::unproved::{Place, Unproved};
+use super::unauthenticated::{Place, Unproved};
 use super::wire::{Frame, Kind, read};
 use super::{Link, Method};
 use crate::rpc::net::Listener;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::ServerState;
-use tandem_record::Record;
+use tandem_encoding::Record;
 use tandem_state::archive::Stream;
 use tandem_state::{ClusterId, NodeId, NodeRecord, Proposal, Role};
 
@@ -25,7 +25,7 @@ use crate::reports::status::{JoinStep, Joining, RaftRole, StorageState};
 use crate::rpc::Method;
 use crate::rpc::handshake::{Gate, Grant, Hello, Key, Purpose, Refused, Start};
 use crate::rpc::server::{Answer, Service};
-use crate::rules::read_message;
+use crate::version::read_message;
 
 /// How a node is, by its own word.
 #[derive(Debug, Clone, Record)]
@@ -228,7 +228,7 @@ fn decode<T: Record>(bytes: &[u8]) -> Result<T, String> {
 }
 
 fn encode<T: Record>(value: &T) -> Result<Bytes, String> {
-    Ok(tandem_record::encode(value).into())
+    Ok(tandem_encoding::encode(value).into())
 }
 
 fn text(error: impl std::fmt::Display) -> String {

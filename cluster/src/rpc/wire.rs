@@ -3,10 +3,10 @@
 use std::io;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use tandem_record::{Record, encode};
+use tandem_encoding::{Record, encode};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-use crate::rules::read_message;
+use crate::version::read_message;
 
 /// Longest frame that is sent or taken.
 pub(crate) const FRAME_MAX: usize = 64 * 1024 * 1024;

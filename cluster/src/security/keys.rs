@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::{Command, KeyId, Principal};
 
 use crate::cluster::RotateError;
 use crate::node::Node;
 use crate::rpc::Method;
 use crate::rpc::handshake::{Key, derived_key, random};
-use crate::rules::read_message;
+use crate::version::read_message;
 
 /// Keys that are kept: the one in use and those before it.
 pub(crate) const KEYS_MAX: usize = 8;

@@ -12,9 +12,9 @@ use tandem_state::NodeId;
 use crate::leadership::clock::wall_s;
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::rules::read_message;
 use crate::security::secrets::{Secrets, SecretsError};
 use crate::security::tls::{CertificateError, Request};
+use crate::version::read_message;
 
 /// Between two looks at most.
 const LOOK_MAX: Duration = Duration::from_secs(3600);

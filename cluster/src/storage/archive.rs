@@ -10,7 +10,7 @@ mod rebuild;
 pub(crate) mod record;
 pub(crate) mod sled_index;
 pub(crate) mod store;
-mod whole;
+mod verify;
 mod writer;
 
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use tandem_state::archive::{ArchiveRecord, AuditRecord, Fact, Stream};
 use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, TenantId};
 
 use crate::storage::segment::SegmentError;
-pub(crate) use whole::READING;
+pub(crate) use verify::READING;
 
 /// A handle for reading. Its calls read files: short, but blocking. They include everything that the view of the state
 /// had when they were called.

@@ -82,8 +82,8 @@ impl SegmentError {
     }
 
     /// The error for a record whose checksum matches, but that cannot be decoded.
-    pub(crate) fn unreadable(path: &Path, offset: u64, error: &tandem_record::Unreadable) -> SegmentError {
-        match crate::rules::is_newer(error) {
+    pub(crate) fn unreadable(path: &Path, offset: u64, error: &tandem_encoding::Unreadable) -> SegmentError {
+        match crate::version::is_newer(error) {
             true => SegmentError::newer(path, error),
             false => SegmentError::rot(path, offset, error.to_string()),
         }

@@ -4,8 +4,8 @@ use std::fmt;
 
 use opus::{Application, Bitrate, Channels};
 
-use crate::node::FRAME;
-use crate::sound::RATE;
+use crate::audio::RATE;
+use crate::processor::FRAME;
 
 /// More would be heard by nobody: the sound is of a telephone.
 const BITS_PER_SECOND: i32 = 20_000;

@@ -9,9 +9,9 @@ use super::{EndCounters, Fan};
 use crate::codec::{Decoder, Encoder};
 use crate::ice::Credentials;
 use crate::latch::{Latch, Told};
-use crate::node;
 use crate::packet::{self, Header};
 use crate::plan::{Carries, EndId, EndPlan};
+use crate::processor;
 use crate::srtp::Srtp;
 use crate::stream::{IncomingStream, OutgoingStream, StreamSeed};
 use crate::udptl;
@@ -161,7 +161,7 @@ impl End {
     /// The key that a packet tells first. All packets of one have its time.
     pub(super) fn pressed(&mut self, header: Header, packet: &[u8]) -> Option<char> {
         let is_new = self.keys == Some(header.payload_type) && self.last_key != Some(header.timestamp);
-        let key = if is_new { node::digit_named(packet::payload(packet)) } else { None };
+        let key = if is_new { processor::digit_named(packet::payload(packet)) } else { None };
         self.last_key = key.map_or(self.last_key, |_| Some(header.timestamp));
         key
     }

@@ -6,9 +6,9 @@
 use super::end::End;
 use super::{Forward, Relay};
 use crate::codec::Coding;
-use crate::node::{Event, FRAME};
 use crate::packet::Header;
 use crate::plan::{Carries, EndId, PayloadType};
+use crate::processor::{Event, FRAME};
 
 /// Idle time in both directions before a burst, and the time until the next one.
 const IDLE_US: u64 = 60_000;

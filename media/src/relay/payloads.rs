@@ -2,8 +2,8 @@
 //! costs one look into a table.
 
 use crate::codec::Coding;
-use crate::node::HeardKind;
 use crate::plan::PayloadType;
+use crate::processor::HeardKind;
 
 /// Clock rate that is assumed where nothing is agreed.
 const CLOCK_RATE: u32 = 8000;

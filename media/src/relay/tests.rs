@@ -348,8 +348,8 @@ fn a_player_speaks_in_the_codec_of_its_end_and_the_next_speaker_goes_on_in_the_s
         Some((1001, 50_160))
     );
     relayed(&mut relay, 30, A, alice(), Header { payload_type: 101, ..header(1) });
-    let events: Vec<node::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
-    assert_eq!(events, [node::Event::Played(1)], "the packet of the tests has no event that there is");
+    let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
+    assert_eq!(events, [processor::Event::Played(1)], "the packet of the tests has no event that there is");
     relay.apply(40_000, &plan());
     let bridged = relayed(&mut relay, 40, B, bob(), header(7));
     assert_eq!((bridged[0].1.sequence, bridged[0].1.timestamp, bridged[0].1.marker), (1002, 50_320, true));
@@ -370,6 +370,6 @@ fn keys_of_two_who_talk_are_told_once_and_pass_as_they_are() {
         let mut fan = relay.handle_rtp(20_000, A, alice(), &packet).expect("it is hers");
         assert_eq!(relay.forward(&mut fan, &mut packet).map(|forward| forward.end), Some(B));
     }
-    let events: Vec<node::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
-    assert_eq!(events, [1, 2].map(|_| node::Event::Digit(A, '*')));
+    let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
+    assert_eq!(events, [1, 2].map(|_| processor::Event::Digit(A, '*')));
 }

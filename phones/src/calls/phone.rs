@@ -6,7 +6,7 @@ use crate::endpoint::Event;
 use crate::leg::{Leg, Phase, ack_of_failure};
 use crate::media::browser::{self, Way};
 use crate::message::{Message, audio_address, audio_sdp, tag_of, user_of};
-use crate::watch;
+use crate::monitor;
 use std::net::SocketAddrV4;
 use std::time::{Duration, Instant};
 
@@ -42,18 +42,18 @@ impl Run<'_> {
 
     fn show_begin(&self, index: usize, pair: usize) {
         if let (Some(watch), Some(leg)) = (&self.options.watch, self.legs.get(index)) {
-            watch.begun(watch::Call {
+            watch.begun(monitor::Call {
                 pair,
                 from: self.options.callers.number(pair),
                 to: self.options.callees.number(pair),
                 domain: self.options.callers.domain.clone(),
                 caller_id: leg.call_id.clone(),
-                ..watch::Call::default()
+                ..monitor::Call::default()
             });
         }
     }
 
-    fn note(&self, pair: usize, note: impl FnOnce(&mut watch::Call, u64)) {
+    fn note(&self, pair: usize, note: impl FnOnce(&mut monitor::Call, u64)) {
         if let Some(watch) = &self.options.watch {
             watch.note(pair, note);
         }

@@ -2,7 +2,7 @@
 
 use super::browser::News;
 use super::{Command, HEADER, PACKET, Report, Side, nanos, sender};
-use crate::watch::Watch;
+use crate::monitor::Watch;
 use rustix::event::{Timespec, epoll};
 use std::io;
 use std::os::fd::OwnedFd;

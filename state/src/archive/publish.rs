@@ -41,7 +41,7 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use tandem_record::encode;
+    use tandem_encoding::encode;
 
     use super::*;
     use crate::archive::StreamHead;

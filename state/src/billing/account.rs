@@ -4,7 +4,7 @@ use imbl::OrdMap;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::billing::money::Money;
 use crate::calls::Initiator;

@@ -1,7 +1,7 @@
 //! Servers of the provider that are told of each CDR.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{CDR_FEEDS_MAX, URI_MAX};

@@ -1,6 +1,6 @@
 //! What calls cost, by their attempts.
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use super::Exposure;
 use crate::billing::money::{Money, Tariff};

@@ -1,7 +1,7 @@
 //! Invoices that were written.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;

@@ -1,7 +1,7 @@
 //! Who writes invoices.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{ISSUERS_MAX, SHOWN_NAME_MAX};

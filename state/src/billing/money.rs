@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 /// An amount in 1/1,000,000 of the currency's unit; people write and read `1.25`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record)]

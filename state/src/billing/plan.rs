@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::Step;
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::rate_deck::{check_currency, check_currency_of_payers};

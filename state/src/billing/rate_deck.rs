@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::step::Schedule;
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::{Increments, Money, Tariff};

@@ -1,7 +1,7 @@
 //! Imported price lists: each is a version of a rate deck from some time on.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::RATE_TABLES_MAX;

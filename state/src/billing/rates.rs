@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::billing::money::{Money, Tariff};
 use crate::config::Rate;
@@ -148,7 +148,7 @@ impl Rate {
 
 #[cfg(test)]
 mod tests {
-    use tandem_record::{Rules, decode, encode};
+    use tandem_encoding::{Rules, decode, encode};
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! What all calls to outside together may cost.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::rate_deck::check_currency;

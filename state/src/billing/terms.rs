@@ -1,7 +1,7 @@
 //! How a tenant pays for calls to outside, and what it may spend there.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::issuer::check_address;

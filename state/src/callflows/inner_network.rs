@@ -1,7 +1,7 @@
 //! Networks of the provider's own that customers' flows may reach.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::INNER_NETWORKS_MAX;

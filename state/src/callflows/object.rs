@@ -1,7 +1,7 @@
 //! Files of a tenant, such as prompts. Their bytes are never in the log.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::OBJECTS_MAX;

@@ -1,7 +1,7 @@
 //! Whom calls tried, how each try ended, and the records that come of them.
 
 use serde::Serialize;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use super::{CallDirection, Party};
 use crate::billing::Charge;

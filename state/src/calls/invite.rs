@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 /// The INVITE that began a call, as it came: another node answers its sender from it. Clones share it.
 #[derive(Clone, PartialEq, Eq, Record)]

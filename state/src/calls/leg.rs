@@ -1,7 +1,7 @@
 //! The legs of calls: enough of each for another node to go on with it.
 
 use serde::Serialize;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use super::Party;
 use crate::ids::*;

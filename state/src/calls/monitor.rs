@@ -1,7 +1,7 @@
 //! Supervisors who hear calls.
 
 use tandem_callflow::Joins;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::*;
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{APPOINTMENTS_MAX, PARTY_NUMBER_MAX};

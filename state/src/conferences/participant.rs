@@ -1,6 +1,6 @@
 //! Who is in a room.
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::*;
 

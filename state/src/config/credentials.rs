@@ -1,7 +1,7 @@
 //! Who this switch is to somebody else's server.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::Unfit;

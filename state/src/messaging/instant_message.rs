@@ -1,7 +1,7 @@
 //! Texts between extensions.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{TEXT_BYTES_MAX, TEXTS_MAX};

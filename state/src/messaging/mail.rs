@@ -1,7 +1,7 @@
 //! E-mails that are to be sent.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::MESSAGES_MAX;

@@ -1,7 +1,7 @@
 //! The servers that take the switch's e-mails.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::MAIL_RELAYS_MAX;

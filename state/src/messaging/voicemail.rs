@@ -1,7 +1,7 @@
 //! What callers leave for somebody who did not answer.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX, SHOWN_NAME_MAX};

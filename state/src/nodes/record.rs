@@ -1,7 +1,7 @@
 //! Rows of the node tables: nodes, leases and service addresses.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, Incarnation, NodeEpoch, NodeId};
 

@@ -1,7 +1,7 @@
 //! Numbers that are no extensions.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::config::{Kind, Reference, Resource, Unfit, e164};

@@ -1,7 +1,7 @@
 //! Callers in queues, and what is known of those who serve them.
 
 use serde::Serialize;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::ClusterTime;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::*;
 

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use tandem_places::{network, written};
+use tandem_fair_slots::{network, written};
 
 use crate::apply::{Effect, Step};
 use crate::bounds::*;

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use serde::Serialize;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, NodeId, TenantId};
 

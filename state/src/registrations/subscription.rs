@@ -1,7 +1,7 @@
 //! Phones that show what others do.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{URI_MAX, WATCHES_MAX};

@@ -1,7 +1,7 @@
 //! Calendars: who is busy by his is not rung.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::URI_MAX;

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_record::{Reader, Record, Shape, Unreadable, Writer};
+use tandem_encoding::{Reader, Record, Shape, Unreadable, Writer};
 use utoipa::ToSchema;
 
 use crate::bounds::SHOWN_NAME_MAX;
@@ -419,7 +419,7 @@ mod tests {
         let mut given: Extension =
             serde_json::from_str(r#"{"number": "101", "password": "hush-hush-hush"}"#).unwrap();
         assert!(!format!("{given:?}").contains("hush-"));
-        let stored = tandem_record::encode(&given);
+        let stored = tandem_encoding::encode(&given);
         assert!(!String::from_utf8_lossy(&stored).contains("hush-"));
         assert!(serde_json::to_string(&given).unwrap().contains("hush-"), "who sends the file sends it");
         given.complete(None, "acme.example", &Told).unwrap();

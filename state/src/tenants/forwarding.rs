@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::Span;
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::config::Unfit;

@@ -1,6 +1,6 @@
 //! Tries of a PIN that came to nothing.
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::ids::ClusterTime;
 

@@ -1,7 +1,7 @@
 //! Tenants: the provider's customers, to whom all other resources belong.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;

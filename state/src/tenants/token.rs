@@ -1,7 +1,7 @@
 //! API tokens: a tenant's, the provider's own, or those of people who are logged in.
 
 use serde::{Deserialize, Serialize};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::TOKENS_MAX;

@@ -1,7 +1,7 @@
 //! How carriers serve.
 
 use serde::Serialize;
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use crate::calls::{Attempt, Call, LegDirection, LegRecord};
 use crate::ids::ClusterTime;

@@ -12,7 +12,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tandem_callflow::Span;
 use tandem_callflow::step::Schedule;
-use tandem_record::Record;
+use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{NAME_MAX, TRUNKS_MAX, URI_MAX, shown};

@@ -7,9 +7,9 @@ use std::fmt::Write;
 use std::fs;
 use std::path::PathBuf;
 
-use super::story;
+use crate::sample_log;
 
-use tandem_record::{Record, Rules, Unreadable, decode, encode};
+use tandem_encoding::{Record, Rules, Unreadable, decode, encode};
 use tandem_state::config::ConfigChange;
 use tandem_state::tables::{FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION};
 use tandem_state::{Batch, Command, EventKind, State};
@@ -33,7 +33,7 @@ fn hex(bytes: &[u8]) -> String {
 
 /// A log for each version of the rules.
 fn stories() -> [(&'static str, Vec<Batch>); 2] {
-    [("v1", story::entries()), ("v2", story::second_rules())]
+    [("v1", sample_log::entries()), ("v2", sample_log::second_rules())]
 }
 
 /// Applies the entries at positions from 1.
@@ -92,7 +92,7 @@ fn log_entries_are_written_as_they_were() {
 
 #[test]
 fn under_the_first_rules_old_and_new_releases_have_the_same_state_and_then_the_old_one_says_what_it_misses() {
-    let entries = story::second_rules();
+    let entries = sample_log::second_rules();
     let (early, late) = (entries.get(..2).unwrap(), entries.get(3).unwrap());
     let (new, _) = replayed(early);
     // What the proposer of a new release puts into the log is what an old one knows.

@@ -6,7 +6,7 @@
     reason = "a test that reads files is not pure"
 )]
 
-mod drawn;
+mod generators;
 mod golden;
 mod properties;
-mod story;
+mod sample_log;

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
-use tandem_record::Rules;
+use tandem_encoding::Rules;
 use tandem_state::archive::{Archived, Fact, Stream, StreamHead};
 use tandem_state::billing::money::Money;
 use tandem_state::config::*;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::*;
 
-use super::drawn::{DAILY, deck, log, payer, terms};
+use crate::generators::{DAILY, deck, log, payer, terms};
 
 /// The same, but that both tenants have accounts from the beginning.
 fn with_accounts(mut log: Vec<Batch>) -> Vec<Batch> {

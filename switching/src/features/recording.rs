@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tandem_media::sound::RATE;
+use tandem_media::audio::RATE;
 use tandem_state::bounds::KEY_KEPT_MS;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Mail, Message, Taken};

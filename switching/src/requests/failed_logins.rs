@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{IpAddr, SocketAddr};
 
-use tandem_places::network;
+use tandem_fair_slots::network;
 use tandem_state::bounds::BAN_MS;
 use tandem_state::{ClusterTime, RefusedFor, RefusedPhone, State, TenantId};
 

@@ -4,10 +4,10 @@
 //! fiftieth of its sessions (reports due, silence, counters to publish), so that a second's housekeeping never delays
 //! packets at once. In each of these rounds it also has the sessions speak that have nodes. A panic in one session's machine closes that session and nothing else.
 
+mod commands;
+mod conferences;
+mod freeze;
 mod live;
-mod orders;
-mod rooms;
-mod stall;
 #[cfg(test)]
 mod tests;
 
@@ -25,16 +25,16 @@ use rustix::fd::OwnedFd;
 use tandem_media::srtp::OVERHEAD;
 
 use super::counters::{Counters, Tally};
-use super::handshakes::Handshakes;
+use super::dtls::Handshakes;
 use super::io::{DATAGRAM_MAX, OneByOne, PacketIo};
 use super::ports::PortPool;
 use super::{Event, Sessions};
 use crate::clock::Clock;
+use conferences::Mixing;
+use freeze::Watched;
 use live::{Live, Socket};
-use rooms::Mixing;
-use stall::Watched;
 
-pub(super) use orders::{Control, WorkerHandle};
+pub(super) use commands::{Control, WorkerHandle};
 
 /// Sockets taken from one wait.
 const READY_MAX: usize = 256;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use rustls::pki_types::ServerName;
-use tandem_places::{Places, network};
+use tandem_fair_slots::{Places, network};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::{self, Sender};
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use super::connection::{self, Connection};
 use super::counters::Counters;
-use super::lapse::Ends;
+use super::fencing::Ends;
 use super::stream::Stream;
 use super::tls::Certificate;
 use super::{ConnectError, Gate, Incoming, Limits, Path, SendError, Transport};

@@ -1,7 +1,7 @@
 //! Sound and datagrams between a media session and a program, which has a clock of its own.
 
 use crossbeam_queue::ArrayQueue;
-use tandem_media::wire::{Samples, Speaks, T38};
+use tandem_media::external::{Samples, Speaks, T38};
 use tokio::sync::Notify;
 
 /// Frames or datagrams that wait at either side at most: a second of them. The oldest go first.

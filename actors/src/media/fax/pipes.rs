@@ -2,9 +2,9 @@
 
 use std::io;
 
-use tandem_media::node::FRAME;
+use tandem_media::external::{Samples, T38};
+use tandem_media::processor::FRAME;
 use tandem_media::udptl;
-use tandem_media::wire::{Samples, T38};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
 use tokio::process::{ChildStdin, ChildStdout};
 

@@ -39,33 +39,33 @@ pub(super) fn judge(history: &History) -> Judgement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_write_that_was_applied_twice_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.end[0].audit.push("put token chaos-0".into());
         assert_eq!(judge(&history).broken, ["n1: \"put token chaos-0\" was applied 2 times"]);
     }
 
     #[test]
     fn an_acknowledged_write_that_was_never_applied_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.end[0].audit.remove(0);
         assert_eq!(judge(&history).broken.len(), 1);
     }
 
     #[test]
     fn a_key_that_works_twice_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.writes[0].again = Some(Again::Other(201));
         assert_eq!(judge(&history).broken, ["key-0 made a second token under one key"]);
     }
 
     #[test]
     fn a_key_that_is_forgotten_is_found_and_a_node_that_can_say_nothing_is_none() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.writes[0].again = Some(Again::Other(409));
         let found = judge(&history).broken;
         assert_eq!(found, ["key-0 was answered 409 when sent again: its key is forgotten"]);

@@ -38,26 +38,26 @@ pub(super) fn judge(history: &History) -> Judgement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_silence_above_the_bound_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.phones[0].seen.silences[0].until_ms += 1_000;
         assert_eq!(judge(&history).broken, ["town: 1400 heard nothing for 1700 ms from 3.000 s"]);
     }
 
     #[test]
     fn a_bound_for_most_phones_is_one_of_its_own() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.bounds.audio_gap_p99_ms = Some(600);
         assert_eq!(judge(&history).broken, ["more than one phone in a hundred heard nothing for 600 ms"]);
     }
 
     #[test]
     fn a_call_that_was_lost_is_not_judged_here() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.phones[0].seen.calls[0].failure = Some("lost".into());
         assert_eq!(judge(&history).looked_at, 0);
     }

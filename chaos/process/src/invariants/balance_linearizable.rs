@@ -66,11 +66,11 @@ fn said(history: &History, booking: &Booking) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     fn broken(change: impl FnOnce(&mut History)) -> String {
-        made_up::broken(judge, change)
+        fixture::broken(judge, change)
     }
 
     #[test]

@@ -39,12 +39,12 @@ pub(super) fn judge(history: &History) -> Judgement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_call_that_the_switch_ended_is_found_beyond_what_is_allowed() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.phones[0].seen.calls[0].failure = Some("ended by the switch: no reason".into());
         assert_eq!(judge(&history).broken.len(), 1);
         history.bounds.calls_lost = 1;
@@ -53,7 +53,7 @@ mod tests {
 
     #[test]
     fn a_call_that_never_came_up_or_never_ended_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.phones[0].seen.calls[0].ended_ms = None;
         assert!(judge(&history).broken[0].contains("never ended"));
         history.phones[0].seen.calls[0].answered_ms = None;

@@ -55,17 +55,17 @@ fn up_after(history: &History, node: usize, after_ms: u64) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_node_that_stays_away_or_comes_late_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         for view in &mut history.views {
             view.nodes[0].1 = "down".into();
         }
         assert!(judge(&history).broken[0].contains("never up again"));
-        history = made_up::history();
+        history = fixture::history();
         for view in history.views.iter_mut().filter(|view| view.at_ms > 5_000) {
             view.at_ms += 20_000;
         }

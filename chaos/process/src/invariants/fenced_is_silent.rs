@@ -6,7 +6,7 @@
 use super::{Judgement, one_owner::epoch};
 use crate::history::{History, PhonesSeen};
 use std::net::Ipv4Addr;
-use tandem_phones::watch::{Heard, Kind};
+use tandem_phones::monitor::{Heard, Kind};
 
 /// An event is heard later than the node itself knows: what it says just before `node.up` is not held against it.
 const EARLIER_MS: u64 = 500;
@@ -74,12 +74,13 @@ fn told(history: &History, heard: &Heard, index: usize, from: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{made_up, one_owner::BLOCK};
+    use super::super::one_owner::BLOCK;
     use super::*;
+    use crate::invariants::fixture;
 
     /// What is made of a message that n1 sends while it is down.
     fn judged(kind: Kind, change: impl FnOnce(&mut Heard)) -> Vec<String> {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         let heard = &mut history.phones[0].seen.heard;
         let mut late = heard[0].clone();
         late.from = "127.0.70.1:5060".parse().unwrap();

@@ -14,12 +14,12 @@ pub(super) fn judge(history: &History) -> Judgement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn hashes_that_differ_or_were_never_asked_for_are_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.hash = Some(Err("the hashes differ".into()));
         assert_eq!(judge(&history).broken, ["the hashes differ"]);
         history.hash = None;

@@ -24,12 +24,12 @@ pub(super) fn judge(history: &History) -> Judgement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_node_that_grows_or_is_gone_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.end[1].memory_kb = 900 * 1024;
         assert_eq!(judge(&history).broken, ["n2: 900 MB, and 100 MB before"]);
         history.end[1].memory_kb = 0;

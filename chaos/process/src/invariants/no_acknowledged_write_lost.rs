@@ -69,12 +69,12 @@ fn gone_with_their_node(history: &History) -> BTreeSet<(String, String)> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_registration_that_one_node_lacks_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.registrations.truncate(1);
         history.end[1].registrations.clear();
         assert!(judge(&history).broken[0].starts_with("n2: the registration of 5000 by c0"));
@@ -82,14 +82,14 @@ mod tests {
 
     #[test]
     fn a_write_that_one_node_lacks_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.end[2].tokens.remove(0);
         assert_eq!(judge(&history).broken, ["n3: the token chaos-0 is gone"]);
     }
 
     #[test]
     fn what_was_never_acknowledged_may_be_missing() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.writes.push(crate::history::Write { token: "open".into(), ..Default::default() });
         assert!(judge(&history).holds());
     }
@@ -102,7 +102,7 @@ mod tests {
                 "registration": {"number": "5000", "contact": "sip:c0@127.0.70.112:5060"}}),
             ..Default::default()
         };
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.end.iter_mut().for_each(|node| node.registrations.clear());
         history.events.push(event("registration.removed"));
         assert!(!judge(&history).holds());

@@ -55,11 +55,11 @@ fn left(node: &NodeEnd) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     fn broken(change: impl FnOnce(&mut NodeEnd)) -> String {
-        made_up::broken(judge, |history| change(&mut history.end[1]))
+        fixture::broken(judge, |history| change(&mut history.end[1]))
     }
 
     #[test]
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn ports_that_all_nodes_lack_are_found() {
-        let found = made_up::broken(judge, |history| {
+        let found = fixture::broken(judge, |history| {
             for node in &mut history.end {
                 node.metrics.insert(FREE.into(), 4_998.0);
             }
@@ -88,7 +88,7 @@ mod tests {
 
     #[test]
     fn where_nobody_called_there_is_nothing_to_judge() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.phones.clear();
         assert!(!judge(&history).is_of_something());
     }

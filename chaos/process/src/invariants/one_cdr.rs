@@ -5,7 +5,7 @@ use super::Judgement;
 use crate::history::History;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use tandem_phones::watch::Call;
+use tandem_phones::monitor::Call;
 
 /// Tenant, from, to.
 type Who = (String, String, String);
@@ -82,11 +82,11 @@ fn billed(history: &History, (tenant, from, to): &Who, calls: &[&Call], cdrs: &[
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     fn broken(change: impl FnOnce(&mut History)) -> String {
-        made_up::broken(judge, change)
+        fixture::broken(judge, change)
     }
 
     #[test]

@@ -7,7 +7,7 @@ use crate::history::{History, PhonesSeen};
 use crate::script::By;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use tandem_phones::watch::{Call, Heard, Kind};
+use tandem_phones::monitor::{Call, Heard, Kind};
 
 /// Numbers of CSeq that one epoch has.
 pub(super) const BLOCK: u32 = 65_536;
@@ -78,12 +78,12 @@ fn old_after_new(history: &History, requests: &[&Heard], who: &str) -> Vec<Strin
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn two_hosts_in_one_epoch_are_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         let heard = &mut history.phones[0].seen.heard;
         let mut second = heard[0].clone();
         second.media = "127.0.70.3:20000".parse().ok();
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn an_old_owner_that_speaks_after_the_new_one_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         let heard = &mut history.phones[0].seen.heard;
         let mut late = heard[0].clone();
         (late.method, late.cseq, late.media) = ("BYE".into(), BLOCK + 9, None);

@@ -3,7 +3,7 @@
 use super::Judgement;
 use crate::history::History;
 use serde_json::Value;
-use tandem_phones::watch::Call;
+use tandem_phones::monitor::Call;
 
 /// A part begins and ends so much later and earlier than its talk, at most.
 const EDGE_MS: u64 = 2_000;
@@ -45,12 +45,12 @@ fn is_of(recording: &Value, tenant: &str, call: &Call) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
     use serde_json::json;
 
     fn broken(seconds: [u64; 2]) -> String {
-        made_up::broken(judge, |history| {
+        fixture::broken(judge, |history| {
             let part =
                 |seconds| json!({"tenant": "town", "duration_s": seconds, "legs": [{"number": "1000"}]});
             history.end[0].recordings = seconds.map(part).into();

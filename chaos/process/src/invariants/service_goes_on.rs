@@ -32,12 +32,12 @@ pub(super) fn judge(history: &History) -> Judgement {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     #[test]
     fn a_time_in_which_nobody_is_served_is_found() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         history.registrations.retain(|one| one.acknowledged_ms.is_some_and(|at| at < 5_000));
         let broken = judge(&history).broken;
         assert!(broken[0].starts_with("no registration was acknowledged for"), "{broken:?}");

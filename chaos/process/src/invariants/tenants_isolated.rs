@@ -8,7 +8,7 @@ use crate::script::By;
 use crate::world::content::SHOP;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use tandem_phones::watch::{Call, Heard, Kind};
+use tandem_phones::monitor::{Call, Heard, Kind};
 
 pub(super) fn judge(history: &History) -> Judgement {
     let mut judgement = Judgement::default();
@@ -81,11 +81,11 @@ fn cancelled_legs(phones: &PhonesSeen) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::made_up;
     use super::*;
+    use crate::invariants::fixture;
 
     fn broken(change: impl FnOnce(&mut History)) -> String {
-        made_up::broken(judge, change)
+        fixture::broken(judge, change)
     }
 
     #[test]
@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn a_cancel_of_a_leg_whose_invite_was_lost_belongs_to_its_call() {
-        let mut history = made_up::history();
+        let mut history = fixture::history();
         with_cancel(&mut history, |_| {});
         assert_eq!(judge(&history).broken, Vec::<String>::new());
     }

@@ -13,8 +13,8 @@ use std::thread::Scope;
 use std::time::{Duration, Instant};
 use tandem_phones::calls::{self, Ends, Options};
 use tandem_phones::digest::Algorithm;
+use tandem_phones::monitor::Watch;
 use tandem_phones::register::Phones;
-use tandem_phones::watch::Watch;
 
 /// How long a phone waits for an answer: as long as people do. Who gave up a BYE sooner would leave its call behind.
 const PATIENCE: Duration = Duration::from_secs(15);

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use tandem_phones::digest::{Algorithm, Challenge, Credentials};
 use tandem_phones::endpoint::{Endpoint, Event};
 use tandem_phones::message::Message;
-use tandem_phones::watch::Watch;
+use tandem_phones::monitor::Watch;
 
 /// A phone that is not answered tries no longer; the next one does.
 const PATIENCE: Duration = Duration::from_secs(3);

@@ -1,6 +1,6 @@
 //! Archives are equal and chained: every replica has every record, and its chain leads to the head in the state.
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::archive::{Stream, StreamHead};
 
 use super::Checked;

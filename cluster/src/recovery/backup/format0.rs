@@ -9,7 +9,7 @@ mod snapshot;
 
 use std::collections::BTreeMap;
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::State;
 use tandem_state::archive::{ArchiveRecord, Stream, StreamHead};
 
@@ -101,7 +101,7 @@ mod tests {
             let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/data/released");
             let bytes = std::fs::read(format!("{folder}/format-0-snapshot-{layout}.bin")).unwrap();
             let converted = snapshot::decode(&bytes).unwrap().encode_snapshot();
-            let state = State::decode_snapshot(&converted, tandem_record::Rules(1)).unwrap();
+            let state = State::decode_snapshot(&converted, tandem_encoding::Rules(1)).unwrap();
             assert!(
                 !state.config.extensions.is_empty() && !state.nodes.records.is_empty(),
                 "layout {layout}"

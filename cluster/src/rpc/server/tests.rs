@@ -10,7 +10,7 @@ use super::*;
 use crate::membership::identity::Fork;
 use crate::rpc::Lane;
 use crate::rpc::handshake::{Client, Grant, Key, Refused, Start};
-use crate::rpc::unproved::STRANGERS_MAX;
+use crate::rpc::unauthenticated::STRANGERS_MAX;
 use crate::security::secrets::NodeSecrets;
 use crate::security::tls::{Authority, Request};
 

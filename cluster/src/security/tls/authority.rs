@@ -7,7 +7,7 @@ use rcgen::{
 use rustls::pki_types::{CertificateDer, CertificateSigningRequestDer, PrivatePkcs8KeyDer};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use tandem_record::Record;
+use tandem_encoding::Record;
 use tandem_state::{ClusterId, NodeId};
 
 use super::{Pin, cluster_name, node_name};

@@ -3,7 +3,7 @@
 use tandem_state::archive::{ArchiveRecord, Stream};
 
 use super::ArchiveError;
-use crate::rules::read_stored;
+use crate::version::read_stored;
 
 /// The streams, in the order in which tables hold them.
 pub(crate) const STREAMS: [Stream; 4] = [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger];

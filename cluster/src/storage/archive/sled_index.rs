@@ -6,15 +6,15 @@
 use std::path::Path;
 use std::time::Duration;
 
-use tandem_record::encode;
+use tandem_encoding::encode;
 use tandem_state::archive::Stream;
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
 use super::index::{By, CdrRange, Index, Indexed};
 use super::record::ordinal;
-use crate::rules::read_stored;
 use crate::storage::segment::Location;
+use crate::version::read_stored;
 
 /// sled, one tree.
 #[derive(Debug)]

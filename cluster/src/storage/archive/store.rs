@@ -12,7 +12,7 @@ use super::queue::Queue;
 use super::rebuild::{Rebuild, Step};
 use super::record::{Each, STREAMS, Stored, directory, ordinal};
 use super::sled_index::SledIndex;
-use super::whole::Checked;
+use super::verify::Checked;
 use super::writer::Writer;
 use super::{Archive, ArchiveError};
 use crate::membership::names::{self, Names};

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
-use tandem_record::Record;
+use tandem_encoding::Record;
 
 use super::reader::{Files, Reader};
 use super::{SegmentError, frame, scan};

@@ -17,7 +17,7 @@ pub(super) fn program(program: &Program) -> Result<(), Refusal> {
         at_most("program.path", &step.id, SHOWN_NAME_MAX)?;
         match &step.kind {
             StepKind::Dial { number, .. } => at_most("program.path.dial", number, URI_MAX)?,
-            StepKind::Named(stand) if tandem_record::encode(stand).len() > STAND_MAX => {
+            StepKind::Named(stand) if tandem_encoding::encode(stand).len() > STAND_MAX => {
                 return Err(invalid("program.path", format!("a step keeps more than {STAND_MAX} bytes")));
             }
             StepKind::Named(_) => {}

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use tandem_callflow::Fax;
-use tandem_media::wire::T38;
+use tandem_media::external::T38;
 use tandem_sip::sdp::t38::Terms;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
-use tandem_callflow::rehearsal::{Caller, Happening, rehearse};
+use tandem_callflow::simulation::{Caller, Happening, rehearse};
 use tandem_callflow::{
     Dial, Fax, Hangup, Hold, Mailbox, Meet, Menu, Play, Progress, Setting, Span, Step, Supervise, Voicemail,
     Wait,

@@ -9,12 +9,12 @@ use tandem_media::plan::EndId;
 use tandem_media::relay::{Forward, Passed, Relay, Rtcp};
 
 use super::super::counters::Tally;
-use super::super::handshakes::Handshakes;
 use super::super::io::PacketIo;
 use super::super::ports::EndSockets;
 use super::super::session::{SessionCounters, Shared};
 use super::super::{Event, lock};
 use crate::clock::Clock;
+use crate::rtp::dtls::Handshakes;
 
 /// One open session.
 pub(super) struct Live {

@@ -1,0 +1,65 @@
+//! What is checked and made of a configuration where it comes in: the state knows no time zones and no MD5.
+
+use std::time::SystemTime;
+
+use tandem_state::ClusterTime;
+use tandem_state::config::{Digests, Edge};
+
+use crate::login;
+use crate::token::hex;
+
+/// This node, with the system's randomness and time zones.
+pub(crate) struct Here;
+
+impl Edge for Here {
+    fn digests(&self, user: &str, domain: &str, password: &str) -> Digests {
+        digests(user, domain, password)
+    }
+
+    fn draw(&self) -> String {
+        let mut bits = [0_u8; 16];
+        getrandom::fill(&mut bits).map_or_else(|_| String::new(), |()| hex(&bits))
+    }
+
+    fn derived(&self, secret: &str) -> String {
+        use sha2::Digest as _;
+        let digest = sha2::Sha256::digest(format!("the phone of {secret}"));
+        hex(digest.get(..16).unwrap_or_default())
+    }
+
+    fn now(&self) -> ClusterTime {
+        let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        ClusterTime(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    fn hashed(&self, password: &str, known: &str) -> String {
+        login::hashed(password, known)
+    }
+
+    fn knows_zone(&self, name: &str) -> bool {
+        jiff::tz::TimeZone::get(name).is_ok()
+    }
+}
+
+/// The digests of a password (RFC 7616 section 3.4.2).
+fn digests(number: &str, domain: &str, password: &str) -> Digests {
+    use sha2::Digest as _;
+    let secret = format!("{number}:{domain}:{password}");
+    Digests {
+        md5: hex(&md5::Md5::digest(secret.as_bytes())),
+        sha256: hex(&sha2::Sha256::digest(secret.as_bytes())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn digests_are_those_of_rfc_7616() {
+        // RFC 7616 section 3.9.1: Mufasa, http-auth@example.org, Circle of Life; checked by md5sum and sha256sum.
+        let made = digests("Mufasa", "http-auth@example.org", "Circle of Life");
+        assert_eq!(made.md5, "3d78807defe7de2157e2b0b6573a855f");
+        assert_eq!(made.sha256, "7987c64c30e25f1b74be53f966b49b90f2808aa92faf9a00262392d7b4794232");
+    }
+}

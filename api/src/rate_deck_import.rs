@@ -1,0 +1,462 @@
+//! Price lists as carriers send them: CSV with any columns in any order. All rows are good, or none is taken.
+
+use std::collections::BTreeMap;
+
+use csv::{ByteRecord, ReaderBuilder, Trim};
+use tandem_state::NumberClass;
+use tandem_state::billing::money::{Increments, Money};
+use tandem_state::bounds::cut;
+use tandem_state::config::Rate;
+
+use crate::csv_table::{BadTable, delimiter, plain};
+
+/// What a column can mean.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Column {
+    Prefix,
+    Country,
+    Area,
+    PerMinute,
+    Connect,
+    Increments,
+    First,
+    Next,
+    Minimum,
+    OffPeak,
+    Class,
+    Currency,
+    Since,
+}
+
+/// Each column by the name that `map` has for it, and what carriers call it: letters and digits alone count.
+const COLUMNS: [(Column, &str, &[&str]); 13] = [
+    (Column::Prefix, "prefix", &["prefix", "code", "dialcode", "destinationcode", "digits", "numberprefix"]),
+    (Column::Country, "country_code", &["countrycode", "cc"]),
+    (Column::Area, "area_code", &["areacode", "citycode", "regioncode"]),
+    (
+        Column::PerMinute,
+        "per_minute",
+        &[
+            "perminute",
+            "rate",
+            "price",
+            "priceperminute",
+            "rateperminute",
+            "pricemin",
+            "ratemin",
+            "costperminute",
+            "cost",
+        ],
+    ),
+    (
+        Column::Connect,
+        "connect",
+        &["connect", "connectfee", "connectionfee", "connectioncharge", "setup", "setupfee", "setupcharge"],
+    ),
+    (
+        Column::Increments,
+        "increments",
+        &[
+            "increments",
+            "increment",
+            "billingincrement",
+            "billingincrements",
+            "billing",
+            "interval",
+            "intervals",
+        ],
+    ),
+    (
+        Column::First,
+        "first_s",
+        &[
+            "firstincrement",
+            "initialincrement",
+            "firstinterval",
+            "initialinterval",
+            "interval1",
+            "minimumduration",
+            "minduration",
+        ],
+    ),
+    (
+        Column::Next,
+        "next_s",
+        &[
+            "nextincrement",
+            "subsequentincrement",
+            "nextinterval",
+            "subsequentinterval",
+            "intervaln",
+            "interval2",
+        ],
+    ),
+    (Column::Minimum, "minimum", &["minimum", "minimumcharge", "mincharge"]),
+    (Column::OffPeak, "off_peak", &["offpeak", "offpeakrate", "offpeakprice"]),
+    (Column::Class, "class", &["class"]),
+    (Column::Currency, "currency", &["currency"]),
+    (
+        Column::Since,
+        "since",
+        &["effectivedate", "effective", "effectivefrom", "startdate", "validfrom", "date"],
+    ),
+];
+
+/// What `map` says of a column that is not wanted.
+const IGNORED: &str = "ignore";
+
+/// Rows of one list.
+const ROWS_MAX: usize = 1_000_000;
+/// So much is said of a bad row, in bytes.
+const WHY_MAX: usize = 200;
+/// Bad rows that are named.
+const NAMED_MAX: usize = 1_000;
+/// Columns that are named as not read.
+const UNREAD_MAX: usize = 20;
+
+/// A list as it was read.
+#[derive(Debug)]
+pub(crate) struct PriceList {
+    pub(crate) rates: Vec<Rate>,
+    /// Headers of the columns that mean nothing here.
+    pub(crate) unread: Vec<String>,
+}
+
+/// Reads a list. `named` says which header is meant, such as `per_minute=Rate USD`. The error names each bad row by line, column and
+/// reason.
+pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<PriceList, BadTable> {
+    let text = plain(text)?;
+    let mut reader =
+        ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
+    let headers: Vec<String> = match reader.byte_headers() {
+        Ok(headers) => headers.iter().map(|name| String::from_utf8_lossy(name).into_owned()).collect(),
+        Err(error) => return Err(format!("it can't be read as CSV: {error}").into()),
+    };
+    let columns = columns(&headers, named)?;
+    // Carriers mean money by this word, or seconds.
+    let is_unclear = |at: &&usize| headers.get(**at).is_some_and(|name| name.eq_ignore_ascii_case("minimum"));
+    let unclear = columns
+        .get(&Column::Minimum)
+        .filter(is_unclear)
+        .filter(|_| !named.iter().any(|pair| pair.starts_with("minimum=")));
+    let (mut rates, mut lines, mut bad) = (Vec::new(), BTreeMap::<String, u64>::new(), Vec::new());
+    let (mut row, mut bad_count) = (ByteRecord::new(), 0_usize);
+    loop {
+        match reader.read_byte_record(&mut row) {
+            Ok(true) => {}
+            Ok(false) => break,
+            Err(error) => return Err(format!("it can't be read as CSV: {error}").into()),
+        }
+        let line = row.position().map_or(0, |at| line_of(text, at));
+        if row.iter().all(<[u8]>::is_empty) {
+            continue;
+        }
+        if row.as_slice().iter().any(|byte| b"\r\n".contains(byte)) {
+            return Err(
+                format!("line {line}: a quote is not closed there, and would swallow the next rows").into()
+            );
+        }
+        let read = rate(&row, &columns, &headers, currency).and_then(|rate| {
+            if rate.minimum > Money(0)
+                && unclear.and_then(|at| row.get(*at)).is_some_and(|field| !field.contains(&b'.'))
+            {
+                let why = "may be seconds or money: say --map first_s=Minimum, or --map minimum=Minimum";
+                return Err((Column::Minimum, why.to_owned()));
+            }
+            match lines.insert(rate.prefix.clone(), line) {
+                Some(first) => {
+                    Err((Column::Prefix, format!("{} stands in line {first} already", rate.prefix)))
+                }
+                None => Ok(rate),
+            }
+        });
+        match read {
+            Ok(rate) => rates.push(rate),
+            Err((column, why)) => {
+                bad_count += 1;
+                if bad.len() < NAMED_MAX {
+                    let name = columns.get(&column).and_then(|at| headers.get(*at));
+                    let name = cut(name.map_or("?", String::as_str), WHY_MAX);
+                    bad.push(format!("line {line}, column {name}: {}", cut(&why, WHY_MAX)));
+                }
+            }
+        }
+        if rates.len() > ROWS_MAX {
+            return Err(format!("it has more than {ROWS_MAX} rows").into());
+        }
+    }
+    if bad_count > bad.len() {
+        bad.push(format!("and {} more rows", bad_count - bad.len()));
+    }
+    let unread = headers
+        .iter()
+        .enumerate()
+        .filter(|(at, name)| !name.is_empty() && !columns.values().any(|read| read == at));
+    let unread = unread.take(UNREAD_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
+    match (bad.is_empty(), rates.is_empty()) {
+        (false, _) => Err(BadTable(bad)),
+        (true, true) => Err("it has no rows".to_owned().into()),
+        (true, false) => Ok(PriceList { rates, unread }),
+    }
+}
+
+/// In which line a record begins: its position is before the empty lines that it was found behind.
+fn line_of(text: &[u8], at: &csv::Position) -> u64 {
+    let rest = usize::try_from(at.byte()).ok().and_then(|start| text.get(start..)).unwrap_or_default();
+    let empty = rest.iter().take_while(|byte| b"\r\n".contains(byte)).filter(|byte| **byte == b'\n');
+    at.line() + u64::try_from(empty.count()).unwrap_or(0)
+}
+
+fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usize>, String> {
+    let plain = |name: &str| {
+        name.chars().filter(|c| c.is_ascii_alphanumeric()).collect::<String>().to_ascii_lowercase()
+    };
+    let there = headers.join(", ");
+    let (mut columns, mut taken) = (BTreeMap::new(), Vec::new());
+    for named in named {
+        let (field, header) =
+            named.split_once('=').ok_or_else(|| format!("{named:?} is no pair such as per_minute=Rate"))?;
+        if field == IGNORED {
+            taken.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
+            continue;
+        }
+        let column = COLUMNS.iter().find(|(_, name, _)| *name == field).map(|(column, ..)| *column);
+        let column = column.ok_or_else(|| {
+            let all: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
+            format!("no column means {field}: it is one of {}", all.join(", "))
+        })?;
+        let at = headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim()));
+        let at = at.ok_or_else(|| format!("no column is called {header:?}; there are: {there}"))?;
+        columns.insert(column, at);
+        taken.push(at);
+    }
+    for (column, field, names) in
+        COLUMNS.iter().filter(|(column, ..)| !columns.contains_key(column)).copied().collect::<Vec<_>>()
+    {
+        let fits = |(_, header): &(usize, &String)| names.contains(&plain(header).as_str());
+        let wanted = headers.iter().enumerate().filter(|(at, _)| !taken.contains(at));
+        let found: Vec<(usize, &String)> = wanted.filter(fits).collect();
+        match found.as_slice() {
+            [] => {}
+            [(at, _)] => drop(columns.insert(column, *at)),
+            [(_, one), (_, other), ..] => {
+                return Err(format!(
+                    "{one:?} and {other:?} may both be the {field}: say which with {field}={one}"
+                ));
+            }
+        }
+    }
+    let is_split = columns.contains_key(&Column::Country);
+    for (column, field) in [(Column::Prefix, "prefix"), (Column::PerMinute, "per_minute")] {
+        if !(columns.contains_key(&column) || column == Column::Prefix && is_split) {
+            return Err(format!(
+                "no column is known as the {field}: say which with {field}=HEADER; there are: {there}"
+            ));
+        }
+    }
+    Ok(columns)
+}
+
+fn rate(
+    row: &ByteRecord,
+    columns: &BTreeMap<Column, usize>,
+    headers: &[String],
+    currency: &str,
+) -> Result<Rate, (Column, String)> {
+    let text = |column: Column| {
+        let field = columns.get(&column).and_then(|at| row.get(*at)).unwrap_or_default();
+        std::str::from_utf8(field).map_err(|_| (column, "is no text".to_owned()))
+    };
+    let money = |column: Column| match text(column)? {
+        "" => Ok(None),
+        amount => match amount.parse::<Money>() {
+            Ok(amount) if amount >= Money(0) => Ok(Some(amount)),
+            Ok(_) => Err((column, format!("{amount:?} is below zero"))),
+            Err(error) => Err((column, error.to_string())),
+        },
+    };
+    if row.len() > headers.len() {
+        return Err((Column::PerMinute, "there are more fields than columns: a decimal comma?".to_owned()));
+    }
+    if let Some((column, _)) = columns.iter().filter(|(_, at)| **at >= row.len()).min_by_key(|(_, at)| **at) {
+        return Err((*column, "is missing, the row ends before it: is the file cut off?".to_owned()));
+    }
+    let said = text(Column::Currency)?;
+    if !said.is_empty() && !said.eq_ignore_ascii_case(currency) {
+        return Err((Column::Currency, format!("{said:?} is another currency than the deck's, {currency}")));
+    }
+    if !text(Column::Since)?.is_empty() {
+        let why = "rows with times of their own are not taken: import those of one time, with --since and --map ignore=HEADER";
+        return Err((Column::Since, why.to_owned()));
+    }
+    let prefix = match text(Column::Prefix)? {
+        "" => prefix(&[text(Column::Country)?, text(Column::Area)?].concat()),
+        whole => prefix(whole),
+    };
+    let prefix = prefix.map_err(|why| (Column::Prefix, why))?;
+    let per_minute = money(Column::PerMinute)?.ok_or((Column::PerMinute, "is empty".to_owned()))?;
+    let increments = match (text(Column::Increments)?, text(Column::First)?, text(Column::Next)?) {
+        ("", "", "") => Increments::default(),
+        ("", first, next) => {
+            let next = if next.is_empty() { first } else { next };
+            let first = if first.is_empty() { next } else { first };
+            increments(&format!("{first}/{next}")).map_err(|why| (Column::First, why))?
+        }
+        (next, first, "") if !first.is_empty() && next.bytes().all(|b| b.is_ascii_digit()) => {
+            increments(&format!("{first}/{next}")).map_err(|why| (Column::First, why))?
+        }
+        (text, ..) => increments(text).map_err(|why| (Column::Increments, why))?,
+    };
+    let class: Option<NumberClass> = match text(Column::Class)? {
+        "" => None,
+        text => Some(
+            serde_json::from_value(text.to_ascii_lowercase().into())
+                .map_err(|_| (Column::Class, format!("{text:?} is no class of numbers, such as mobile")))?,
+        ),
+    };
+    Ok(Rate {
+        prefix,
+        per_minute,
+        connect: money(Column::Connect)?.unwrap_or_default(),
+        increments,
+        minimum: money(Column::Minimum)?.unwrap_or_default(),
+        off_peak: money(Column::OffPeak)?,
+        class,
+    })
+}
+
+/// `44`, `+44` and `0044` are the same, and `44 20` is `4420`.
+fn prefix(text: &str) -> Result<String, String> {
+    if is_list(text) {
+        return Err(format!(
+            "{text:?} may be several prefixes: give each a row, or write one without blanks"
+        ));
+    }
+    let digits: String = text.chars().filter(|c| *c != ' ').collect();
+    let digits = digits.strip_prefix('+').or_else(|| digits.strip_prefix("00")).unwrap_or(&digits);
+    let fits = (1..=15).contains(&digits.len())
+        && digits.bytes().all(|b| b.is_ascii_digit())
+        && !digits.starts_with('0');
+    if fits { Ok(format!("+{digits}")) } else { Err(format!("{text:?} is no prefix such as 4420")) }
+}
+
+/// Such as `4420 4421`: what stands before the blank is too long for a country's code, or the next group begins alike.
+fn is_list(text: &str) -> bool {
+    let mut groups = text.split_whitespace().map(|group| group.trim_start_matches(['+', '0']));
+    let Some((first, next)) = groups.next().zip(groups.next()) else { return false };
+    first.len() > 3 || (first.len() == 3 && next.len() == 3 && first.get(..2) == next.get(..2))
+}
+
+/// `60/1`; `60` is `60/60`.
+fn increments(text: &str) -> Result<Increments, String> {
+    let pair = text.replace(['-', '+', ' '], "/");
+    let pair = if pair.contains('/') { pair } else { format!("{pair}/{pair}") };
+    serde_json::from_value(pair.into()).map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn prices(text: &str) -> Result<Vec<(String, String)>, String> {
+        let rates = read(text.as_bytes(), &[], "GBP").map_err(|bad| bad.to_string())?.rates;
+        Ok(rates.into_iter().map(|rate| (rate.prefix, rate.per_minute.to_string())).collect())
+    }
+
+    fn pair(prefix: &str, price: &str) -> (String, String) {
+        (prefix.to_owned(), price.to_owned())
+    }
+
+    #[test]
+    fn columns_stand_in_any_order_and_under_many_names() {
+        let all = vec![pair("+44", "0.012"), pair("+1234", "0.20")];
+        for text in [
+            "Destination,Code,Rate\nUK,44,0.012\nX,1234,0.2\n",
+            "\u{feff}Price / min;Dial Code\r\n0.012;0044\r\n\r\n0.20;+1 234\r\n",
+            "prefix\tper_minute\tinterval\n44\t0.012\t60/1\n;;\n1234\t0.2\t1\n"
+                .replace(";;", "\t\t")
+                .as_str(),
+        ] {
+            assert_eq!(prices(text), Ok(all.clone()), "{text}");
+        }
+        let named =
+            read(b"A,B\n44,0.5\n", &["per_minute=b".to_owned(), "prefix=A".to_owned()], "GBP").unwrap().rates;
+        assert_eq!((named.len(), named[0].per_minute), (1, Money(500_000)));
+    }
+
+    #[test]
+    fn what_is_split_over_columns_is_put_together_and_what_would_be_misread_is_refused() {
+        let text = "Country code,Area code,Rate,First increment,Next increment,Currency\n44,20,0.9,60,30,gbp\n49,,0.1,,6,\n";
+        let rates = read(text.as_bytes(), &[], "GBP").unwrap().rates;
+        let of = |rate: &Rate| (rate.prefix.clone(), rate.increments.to_string());
+        assert_eq!(of(&rates[0]), pair("+4420", "60/30"));
+        assert_eq!(of(&rates[1]), pair("+49", "6/6"));
+        for (text, told) in [
+            ("code,rate,name\n44,1,\"UK\n447,9,mobile\n", "line 2: a quote is not closed"),
+            ("code,rate,increment,connect\n44,1,60,\n33,0.1", "line 3, column increment: is missing"),
+            ("code,rate\n441-449,1\n", "is no prefix"),
+            ("code,rate\n4420 4421,1\n", "may be several prefixes"),
+            ("code,rate\n+447 448,1\n", "may be several prefixes"),
+            ("code,rate,currency\n44,1,USD\n", "another currency than the deck's, GBP"),
+            ("code,rate,Effective Date\n44,1,2027-01-01\n", "--since"),
+        ] {
+            let why = prices(text).unwrap_err();
+            assert!(why.contains(told), "{why}");
+        }
+        let ignored = read(b"code,rate,date\n44,1,x\n", &["ignore=date".into()], "GBP");
+        assert_eq!(ignored.map(|list| list.rates.len()), Ok(1));
+    }
+
+    #[test]
+    fn all_columns_of_a_rate_are_read() {
+        let text = "code,rate,connect,increments,minimum,off_peak,class\n49,0.02,0.05,30/6,0.1,0.01,Mobile\n";
+        let rate = &read(text.as_bytes(), &[], "GBP").unwrap().rates[0];
+        let written = serde_json::to_string(rate).unwrap();
+        let expected = r#"{"prefix":"+49","per_minute":"0.02","connect":"0.05","increments":"30/6","minimum":"0.10","class":"mobile","off_peak":"0.01"}"#;
+        assert_eq!(written, expected);
+    }
+
+    #[test]
+    fn each_bad_row_is_named_by_line_column_and_reason_and_none_is_taken() {
+        let text = "code,rate\n44,0.01\n\n4420,\"0,02\"\n44,0.03\n04,1\n49,-1\n33,\n1,0.5,7\n";
+        let told = prices(text).unwrap_err();
+        let lines: Vec<&str> = told.split("; ").collect();
+        assert_eq!(lines.len(), 6, "{told}");
+        assert!(lines[0].starts_with("line 4, column rate: \"0,02\" is no amount"), "{told}");
+        assert_eq!(lines[1], "line 5, column code: +44 stands in line 2 already");
+        assert_eq!(lines[2], "line 6, column code: \"04\" is no prefix such as 4420");
+        assert!(lines[3].starts_with("line 7") && lines[4] == "line 8, column rate: is empty", "{told}");
+        let many: String = (0..NAMED_MAX + 30).map(|_| "x,y\n").collect();
+        assert!(prices(&format!("code,rate\n{many}")).unwrap_err().ends_with("and 30 more rows"));
+    }
+
+    #[test]
+    fn what_can_not_be_told_is_asked_for() {
+        for (text, told) in [
+            ("a,b\n1,2\n", "no column is known as the prefix"),
+            ("code,rate,price\n1,2,3\n", "may both be the per_minute"),
+            ("code,rate\n", "it has no rows"),
+            ("", "no column is known"),
+        ] {
+            let why = prices(text).unwrap_err();
+            assert!(why.contains(told), "{text}: {why}");
+        }
+        assert!(
+            read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("there are: a, b")
+        );
+        assert!(read(b"a,b\n", &["prize=a".into()], "GBP").is_err());
+    }
+
+    #[test]
+    fn a_minimum_that_may_be_seconds_is_asked_about_and_columns_that_are_not_read_are_named() {
+        let text = "code,rate,Minimum,Increment,Surcharge\n44,0.1,30,6,1\n";
+        assert!(prices(text).unwrap_err().contains("line 2, column Minimum: may be seconds or money"));
+        for (map, expected) in
+            [("first_s=Minimum", pair("30/6", "0.00")), ("minimum=Minimum", pair("6/6", "30.00"))]
+        {
+            let PriceList { rates, unread } = read(text.as_bytes(), &[map.into()], "GBP").unwrap();
+            assert_eq!((rates[0].increments.to_string(), rates[0].minimum.to_string()), expected);
+            assert_eq!(unread, ["Surcharge"]);
+        }
+    }
+}

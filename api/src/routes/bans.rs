@@ -1,0 +1,87 @@
+//! Phones that are refused, and the hosts that are banned for trying passwords.
+
+use std::net::{IpAddr, Ipv4Addr};
+use std::ops::Bound;
+
+use axum::http::StatusCode;
+use tandem_state::{Command, RefusedRow, TenantId};
+
+use super::Shared;
+use crate::freshness::Freshness;
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::Answer;
+use crate::session::Session;
+use crate::views::{BanView, RefusedView};
+
+type RefusedPhones = Result<Answer<List<RefusedView>>, Problem>;
+
+/// Phones that were refused within a day, of all tenants and of none.
+#[utoipa::path(get, path = "/v1/registrations/refused", tag = "registrations", params(PageQuery, Freshness),
+    responses((status = 200, body = List<RefusedView>)))]
+pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> RefusedPhones {
+    session.operator()?;
+    read(&session, None, &page)
+}
+
+/// Phones of a tenant that were refused within a day.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations/refused", tag = "registrations",
+    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RefusedView>)))]
+pub(crate) async fn list(
+    session: Session,
+    Path(tenant): Path<String>,
+    Query(page): Query<PageQuery>,
+) -> RefusedPhones {
+    let (tenant, _) = session.tenant(&tenant)?;
+    read(&session, Some(tenant), &page)
+}
+
+fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> RefusedPhones {
+    let from = page.after::<RefusedRow>()?.map_or(Bound::Unbounded, Bound::Excluded);
+    let following = session.view.registrations.failures.range((from, Bound::Unbounded));
+    let following = following.filter(|(_, one)| tenant.is_none() || one.phone.tenant == tenant);
+    let (found, next_cursor) = page.cut(following, |(row, _)| (*row).clone())?;
+    let items = found.into_iter().map(|(_, one)| RefusedView::of(&session.view, one)).collect();
+    Ok(session.answer(List { items, next_cursor }))
+}
+
+/// Hosts that tried too many passwords. Phones that are registered from there are served all the same.
+#[utoipa::path(get, path = "/v1/bans", tag = "registrations", params(PageQuery, Freshness),
+    responses((status = 200, body = List<BanView>)))]
+pub(crate) async fn bans(
+    api: Shared,
+    session: Session,
+    Query(page): Query<PageQuery>,
+) -> Result<Answer<List<BanView>>, Problem> {
+    session.operator()?;
+    let now = api.cluster.now();
+    let from = page.after::<IpAddr>()?.map_or(Bound::Unbounded, Bound::Excluded);
+    let following = session.view.registrations.failing_hosts.range((from, Bound::Unbounded));
+    let following = following.filter(|(_, guesser)| guesser.banned_until > now);
+    let (found, next_cursor) = page.cut(following, |(address, _)| **address)?;
+    let items = found.into_iter().map(|(address, guesser)| BanView::of(*address, guesser)).collect();
+    Ok(session.answer(List { items, next_cursor }))
+}
+
+/// Lets a host ask again.
+#[utoipa::path(delete, path = "/v1/bans/{address}", tag = "registrations", params(("address" = String, Path)),
+    responses((status = 204, description = "it may ask again")))]
+pub(crate) async fn lift(
+    api: Shared,
+    session: Session,
+    Path(address): Path<String>,
+) -> Result<StatusCode, Problem> {
+    session.operator()?;
+    let unspecified = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
+    let address = address
+        .strip_suffix("/64")
+        .unwrap_or(&address)
+        .parse()
+        .ok()
+        .filter(|address| *address != unspecified);
+    let address = address.ok_or_else(|| Problem::bad_parameter("address", "not an IP address"))?;
+    let command = Command::LiftBan { address };
+    api.cluster.propose(session.principal(), None, command).await?.outcome?;
+    Ok(StatusCode::NO_CONTENT)
+}

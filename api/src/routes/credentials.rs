@@ -1,0 +1,153 @@
+//! What somebody logs in by: he changes it himself. Who has lost his second factor is helped by an admin.
+
+use std::time::Instant;
+
+use axum::Json;
+use axum::http::StatusCode;
+use axum::response::IntoResponse;
+use serde::Deserialize;
+use tandem_state::config::{Clear, ConfigChange, Resource, Secret, Unfit, User};
+use tandem_state::{Command, TenantId};
+use utoipa::ToSchema;
+
+use super::Shared;
+use super::session::{LoggedIn, UNSTORED, may_try, step_of};
+use crate::api::Api;
+use crate::change::{Order, Plain, carry_out};
+use crate::config_edge::Here;
+use crate::login::{self, Party};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::Gone;
+use crate::views::SecondFactorView;
+
+/// Another password.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PasswordBody {
+    /// The one that he has; left out where he has none.
+    #[serde(default)]
+    present: String,
+    /// At least 10 characters, and none that everybody tries first.
+    password: String,
+}
+
+/// Changes the own password. All sessions end, this one too.
+#[utoipa::path(put, path = "/v1/session/password", tag = "session", request_body = PasswordBody,
+    responses((status = 204, description = "log in anew")))]
+pub(crate) async fn password(
+    api: Shared,
+    session: LoggedIn,
+    Plain(body): Plain<PasswordBody>,
+) -> Result<StatusCode, Problem> {
+    let user = session.user()?;
+    let party = [Party::Friend(user.email.clone())];
+    may_try(&api, &party)?;
+    if !user.password_hash.is_none() && !login::knows_password(Some(user), body.present, None).await? {
+        api.guesses.failed(&party, Instant::now());
+        return Err(Problem::invalid("present", "is wrong"));
+    }
+    let mut now = User { password: Clear(Some(body.password)), ..user.clone() };
+    let completed = now.complete(Some(user), "", &Here);
+    completed.map_err(|Unfit { field, why }| Problem::invalid(field, why))?;
+    session.change(&api, now).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// A secret for a second factor. It counts once `PUT` has seen a code of it.
+#[utoipa::path(post, path = "/v1/session/second-factor", tag = "session",
+    responses((status = 200, body = SecondFactorView)))]
+pub(crate) async fn draw_factor(session: LoggedIn) -> Result<impl IntoResponse, Problem> {
+    let (secret, uri) = login::second_factor(&session.user()?.email).ok_or_else(Problem::internal)?;
+    Ok(([UNSTORED], Json(SecondFactorView { secret, uri })))
+}
+
+/// A second factor from now on, or none.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FactorBody {
+    /// What `POST` gave; left out, a password alone will do.
+    secret: Option<String>,
+    /// A code of that.
+    #[serde(default)]
+    code: String,
+    /// A code of the factor that he has now, if he has one.
+    #[serde(default)]
+    present: String,
+    /// His password, if he has one.
+    #[serde(default)]
+    password: String,
+}
+
+const NO_CODE: &str = "is not the code that the phone shows now, or was used before";
+
+/// Sets the own second factor.
+#[utoipa::path(put, path = "/v1/session/second-factor", tag = "session", request_body = FactorBody,
+    responses((status = 204, description = "it counts from the next login on")))]
+pub(crate) async fn set_factor(
+    api: Shared,
+    session: LoggedIn,
+    Plain(body): Plain<FactorBody>,
+) -> Result<StatusCode, Problem> {
+    let (user, now_s) = (session.user()?, session.view.time.0 / 1_000);
+    let party = [Party::Friend(user.email.clone())];
+    may_try(&api, &party)?;
+    let wrong = |field: &str, why: &str| {
+        api.guesses.failed(&party, Instant::now());
+        Problem::invalid(field, why)
+    };
+    if !user.password_hash.is_none() && !login::knows_password(Some(user), body.password, None).await? {
+        return Err(wrong("password", "is wrong"));
+    }
+    if !user.totp.is_none() && step_of(user, &body.present, &session.view).is_none() {
+        return Err(wrong("present", NO_CODE));
+    }
+    let secret = body.secret.unwrap_or_default();
+    let step = login::step_of_code(&secret, &body.code, now_s, 0);
+    if !secret.is_empty() && step.is_none() {
+        return Err(wrong("code", NO_CODE));
+    }
+    let totp_used = step.unwrap_or_default();
+    session.change(&api, User { totp: Secret(secret), totp_used, ..user.clone() }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Takes away the second factor of somebody who has lost it: his password alone will do, until he sets up another.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/users/{key}/second-factor", tag = "users",
+    params(("tenant" = String, Path), ("key" = String, Path)),
+    responses((status = 204, description = "it counts no more")))]
+pub(crate) async fn lost_factor(
+    api: Shared,
+    Path((tenant, email)): Path<(String, String)>,
+    order: Order,
+) -> Result<Gone, Problem> {
+    let (owner, _) = order.session.tenant(&tenant)?;
+    take_factor(&api, order, (owner, &tenant), &email).await
+}
+
+/// The same for one of the provider's people.
+#[utoipa::path(delete, path = "/v1/users/{key}/second-factor", tag = "users", params(("key" = String, Path)),
+    responses((status = 204, description = "it counts no more")))]
+pub(crate) async fn lost_factor_of_provider(
+    api: Shared,
+    Path(email): Path<String>,
+    order: Order,
+) -> Result<Gone, Problem> {
+    order.session.operator()?;
+    take_factor(&api, order, (TenantId::PROVIDER, ""), &email).await
+}
+
+async fn take_factor(
+    api: &Api,
+    Order { session, key }: Order,
+    (owner, name): (TenantId, &str),
+    email: &str,
+) -> Result<Gone, Problem> {
+    session.is_not_his(email)?;
+    let user = session.view.find::<User>(owner, &User::plain_key(email));
+    let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
+    let changes =
+        vec![ConfigChange::put(name, User { totp: Secret::default(), totp_used: 0, ..user.clone() })];
+    let done = carry_out(api, &session, key, Command::Configure { changes }).await?;
+    Ok(Gone { position: done.position })
+}

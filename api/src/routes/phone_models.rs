@@ -1,0 +1,98 @@
+//! How calls of each model of desk phones sound.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use tandem_cluster::archive::{Archive, ArchiveError, CdrQuery};
+use tandem_state::config::Device;
+use tandem_state::{Cdr, Quality, State, TenantId};
+
+use super::{Shared, blocking};
+use crate::freshness::Freshness;
+use crate::page::List;
+use crate::problem::Problem;
+use crate::response::Answer;
+use crate::session::Session;
+use crate::views::PhoneModelView;
+
+/// So many of the latest CDRs are looked through, a page at a time.
+const PAGES: usize = 10;
+const PAGE: usize = 1_000;
+
+/// Vendor and model.
+type Model = (String, String);
+
+#[derive(Debug, Default)]
+struct Sum {
+    phones: u32,
+    calls: u64,
+    mos_x100: u64,
+    loss_ppm: u64,
+}
+
+/// How the latest 10,000 calls sounded, by the model of their desk phones; the worst first.
+#[utoipa::path(get, path = "/v1/phone-models", tag = "devices", params(Freshness),
+    responses((status = 200, body = List<PhoneModelView>)))]
+pub(crate) async fn list(api: Shared, session: Session) -> Result<Answer<List<PhoneModelView>>, Problem> {
+    session.operator()?;
+    let (archive, view) = (api.cluster.archive(), session.view.clone());
+    let models = blocking(move || summed(&archive, &view)).await??;
+    let mut items: Vec<PhoneModelView> = models.into_iter().map(shown).collect();
+    items.sort_by_key(|model| (model.calls == 0, model.mos_x100, Reverse(model.calls)));
+    Ok(session.answer(List { items, next_cursor: None }))
+}
+
+fn summed(archive: &Archive, view: &State) -> Result<BTreeMap<Model, Sum>, ArchiveError> {
+    let mut sums: BTreeMap<Model, Sum> = BTreeMap::new();
+    let mut models: BTreeMap<(TenantId, &str), Option<Model>> = BTreeMap::new();
+    for ((tenant, _), device) in &view.config.devices {
+        let model = model_of(device);
+        sums.entry(model.clone()).or_default().phones += 1;
+        let Some(extension) = &device.extension else { continue };
+        let known = models.entry((*tenant, extension)).or_insert_with(|| Some(model.clone()));
+        // Which of several it was, no CDR says.
+        *known = known.take().filter(|known| *known == model);
+    }
+    let mut query = CdrQuery { tenant: None, since: None, until: None, cursor: None, limit: PAGE };
+    for _ in 0..PAGES {
+        let page = archive.cdrs(&query)?;
+        for (cdr, quality) in page.items.iter().filter_map(|cdr| Some((cdr, cdr.quality?))) {
+            for model in parties(cdr).filter_map(|party| models.get(&(cdr.tenant, party))?.clone()) {
+                sums.entry(model).or_default().add(quality);
+            }
+        }
+        query.cursor = page.next_cursor;
+        if query.cursor.is_none() {
+            break;
+        }
+    }
+    Ok(sums)
+}
+
+fn model_of(device: &Device) -> Model {
+    (device.vendor.clone(), device.model.clone())
+}
+
+fn parties(cdr: &Cdr) -> impl Iterator<Item = &str> {
+    [cdr.from.number.as_str(), cdr.to.number.as_str()].into_iter()
+}
+
+impl Sum {
+    fn add(&mut self, quality: Quality) {
+        self.calls += 1;
+        self.mos_x100 += u64::from(quality.mos_x100);
+        self.loss_ppm += u64::from(quality.loss_ppm);
+    }
+}
+
+fn shown(((vendor, model), sum): (Model, Sum)) -> PhoneModelView {
+    let mean = |sum_of: u64| sum_of.checked_div(sum.calls).unwrap_or_default();
+    PhoneModelView {
+        vendor,
+        model,
+        phones: sum.phones,
+        calls: sum.calls,
+        mos_x100: u16::try_from(mean(sum.mos_x100)).unwrap_or(u16::MAX),
+        loss_ppm: u32::try_from(mean(sum.loss_ppm)).unwrap_or(u32::MAX),
+    }
+}

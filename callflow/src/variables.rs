@@ -1,0 +1,108 @@
+//! What callers type and servers answer, by name. A call has it for as long as it is in its flow. It is in no log: another node that goes
+//! on with the call asks for it again.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use tandem_encoding::{Reader, Record, Shape, Unreadable, Writer};
+
+/// The longest value, in bytes.
+const VALUE_MAX: usize = 200;
+
+/// Values by their names.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Values(BTreeMap<String, String>);
+
+impl Values {
+    /// One of them.
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.0.get(name).map(String::as_str)
+    }
+
+    /// All, by name.
+    pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
+    /// Those of these names that there are.
+    pub(crate) fn only(&self, names: &[String]) -> Values {
+        names
+            .iter()
+            .filter_map(|name| self.0.get_key_value(name))
+            .map(|(n, v)| (n.clone(), v.clone()))
+            .collect()
+    }
+
+    pub(crate) fn keep(&mut self, name: String, value: String) {
+        self.0.insert(name, value);
+    }
+}
+
+/// Of a value that is too long, its beginning.
+impl FromIterator<(String, String)> for Values {
+    fn from_iter<T: IntoIterator<Item = (String, String)>>(values: T) -> Self {
+        let fitting = |(name, value): (String, String)| {
+            let end = (0..=VALUE_MAX.min(value.len())).rev().find(|end| value.is_char_boundary(*end));
+            (name, value.get(..end.unwrap_or(0)).unwrap_or_default().to_owned())
+        };
+        Values(values.into_iter().map(fitting).collect())
+    }
+}
+
+/// Their names alone.
+impl fmt::Debug for Values {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(self.0.keys()).finish()
+    }
+}
+
+/// Whether a value can be called so.
+pub(crate) fn is_name(text: &str) -> bool {
+    (1..=32).contains(&text.len())
+        && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
+}
+
+/// Digits that somebody is typing. They are always written as if there were none.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct Typed(pub(crate) String);
+
+impl fmt::Debug for Typed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("***")
+    }
+}
+
+impl Record for Typed {
+    const SHAPE: Shape = Shape::Bytes;
+
+    fn put(&self, to: &mut Writer) {
+        String::new().put(to);
+    }
+
+    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        String::take(from).map(|_| Typed::default())
+    }
+
+    fn absent() -> Option<Self> {
+        Some(Typed::default())
+    }
+
+    fn is_absent(&self) -> bool {
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_was_typed_is_neither_printed_nor_written() {
+        let values: Values = [("pin".to_owned(), "4711".to_owned())].into_iter().collect();
+        assert_eq!((values.get("pin"), format!("{values:?}")), (Some("4711"), "{\"pin\"}".to_owned()));
+        let typed = Typed("4711".to_owned());
+        assert!(!format!("{typed:?}").contains("4711"));
+        assert!(!String::from_utf8_lossy(&tandem_encoding::encode(&typed)).contains("4711"));
+        assert!(is_name("exam_number") && !is_name("Exam") && !is_name("") && !is_name(&"a".repeat(33)));
+    }
+}

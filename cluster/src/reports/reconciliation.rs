@@ -1,0 +1,250 @@
+//! Do the books agree? Balances, ledger and CDRs are made by the same entries of the log; here each node adds its records up again.
+//!
+//! A difference of a single unit is an alarm: `doctor` names it, and a gauge tells it to whoever watches the cluster.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tandem_state::archive::{Fact, Stream};
+use tandem_state::billing::money::Money;
+use tandem_state::{EntryKind, State, TenantId};
+use tokio::time::Instant;
+
+use crate::node::Node;
+use crate::reports::doctor::{Finding, Level};
+use crate::storage::archive::record::Stored;
+use crate::storage::archive::{Archive, ArchiveError};
+use crate::storage::segment::Cursor;
+
+/// Between two audits of all that is new.
+const PAUSE: Duration = Duration::from_secs(5);
+/// So many times as long as it works an audit rests, so that the archive of years takes nothing from calls.
+const REST: u32 = 9;
+/// What was applied is readable about so long after.
+const WAIT: Duration = Duration::from_millis(100);
+/// Accounts that are named when they are wrong.
+const NAMED_MAX: usize = 5;
+
+/// What the last audit found.
+#[derive(Debug, Default)]
+pub(crate) struct Verdict(Mutex<Option<Vec<String>>>);
+
+/// Reads on for ever.
+pub(crate) async fn tend(node: Arc<Node>) {
+    let mut books = Books::default();
+    loop {
+        let (archive, view, begun) = (node.archive.clone(), node.shared.view.load_full(), Instant::now());
+        let read = tokio::task::spawn_blocking(move || {
+            let found = books.read_some(&archive, &view);
+            (books, found)
+        });
+        let Ok((kept, found)) = read.await else { return };
+        books = kept;
+        let pause = match found {
+            Ok(None) => (begun.elapsed() * REST).max(WAIT),
+            Ok(Some(wrong)) => {
+                node.books.say(wrong);
+                PAUSE
+            }
+            Err(error) => {
+                tracing::warn!(%error, "the books can't be audited now");
+                PAUSE
+            }
+        };
+        tokio::time::sleep(pause).await;
+    }
+}
+
+impl Verdict {
+    fn say(&self, wrong: Vec<String>) {
+        metrics::gauge!("tandem_books_wrong").set(u32::try_from(wrong.len()).unwrap_or(u32::MAX));
+        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if !wrong.is_empty() && known.as_ref() != Some(&wrong) {
+            tracing::error!(accounts = wrong.join("; "), "the books do not agree");
+        }
+        *known = Some(wrong);
+    }
+
+    /// For `doctor`.
+    pub(crate) fn finding(&self) -> Finding {
+        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match known.as_deref() {
+            None => Finding::ok("books", "balances, ledger and CDRs are being added up"),
+            Some([]) => Finding::ok("books", "balances, ledger and CDRs agree"),
+            Some(wrong) => {
+                let named = wrong.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>().join("; ");
+                Finding::bad(
+                    "books",
+                    Level::Failure,
+                    format!("{} accounts are wrong: {named}", wrong.len()),
+                    "compare `tandem cluster hash` and this line on all nodes, and keep the data directories: deploy/runbooks/books-differ.md",
+                )
+            }
+        }
+    }
+}
+
+/// The archive, added up by tenant as far as it was read.
+#[derive(Debug)]
+struct Books {
+    columns: [Column; 2],
+    sums: BTreeMap<TenantId, Sums>,
+}
+
+#[derive(Debug)]
+struct Column {
+    stream: Stream,
+    cursor: Cursor,
+    /// Read, and not added up yet: they may be younger than the state that is compared.
+    read: VecDeque<(u64, TenantId, Sums)>,
+}
+
+/// What records say of an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+struct Sums {
+    /// All entries of its ledger together: its balance.
+    entries: i128,
+    /// What its CDRs cost more than the entries about calls took: nothing.
+    calls: i128,
+}
+
+impl Default for Books {
+    fn default() -> Books {
+        let column = |stream| Column { stream, cursor: Cursor::at(0), read: VecDeque::new() };
+        Books { columns: [column(Stream::Ledger), column(Stream::Cdrs)], sums: BTreeMap::new() }
+    }
+}
+
+impl Archive {
+    /// The accounts that are wrong by all records of this node that the state knows; it reads them from the first on.
+    pub fn audited(&self, state: &State) -> Result<Vec<String>, ArchiveError> {
+        let mut books = Books::default();
+        loop {
+            if let Some(wrong) = books.read_some(self, state)? {
+                return Ok(wrong);
+            }
+        }
+    }
+}
+
+impl Books {
+    /// Reads a piece. The accounts that are wrong, once everything is read that the state knows.
+    fn read_some(&mut self, archive: &Archive, state: &State) -> Result<Option<Vec<String>>, ArchiveError> {
+        let mut is_done = true;
+        for column in &mut self.columns {
+            let end = state.streams.get(&column.stream).map_or(0, |head| head.count);
+            if column.cursor.number() < end {
+                column.pass(archive)?;
+            }
+            is_done &= column.cursor.number() >= end;
+            while column.read.front().is_some_and(|(number, ..)| *number < end)
+                && let Some((_, tenant, sums)) = column.read.pop_front()
+            {
+                let sum = self.sums.entry(tenant).or_default();
+                (sum.entries, sum.calls) = (sum.entries + sums.entries, sum.calls + sums.calls);
+            }
+        }
+        Ok(is_done.then(|| self.wrong(state)))
+    }
+
+    fn wrong(&self, state: &State) -> Vec<String> {
+        let judge = |(tenant, account): (&TenantId, &tandem_state::Account)| {
+            let sums = self.sums.get(tenant).copied().unwrap_or_default();
+            let balance = i128::from(account.balance.0);
+            let name = state.tenant(*tenant).map_or_else(|| format!("#{tenant}"), |own| own.name.clone());
+            (sums != Sums { entries: balance, calls: 0 }).then(|| {
+                let off = sums.entries - balance;
+                format!("{name} (ledger {off:+}, CDRs {:+} millionths)", sums.calls)
+            })
+        };
+        state.billing.accounts.iter().filter_map(judge).collect()
+    }
+}
+
+impl Column {
+    fn pass(&mut self, archive: &Archive) -> Result<(), ArchiveError> {
+        for record in archive.shared.reader(self.stream)?.pass(&mut self.cursor)? {
+            let (tenant, sums) = match Stored(record.payload).decode()?.fact {
+                Fact::Cdr(cdr) => {
+                    let sums = |cost: Option<Money>| Sums {
+                        entries: 0,
+                        calls: cost.map_or(0, |cost| i128::from(cost.0)),
+                    };
+                    let above = cdr.charge.iter().flat_map(|charge| charge.levels());
+                    let above = above.map(|level| (record.number, level.by, sums(level.cost)));
+                    self.read.extend(above.filter(|(_, _, sums)| *sums != Sums::default()));
+                    (cdr.tenant, sums(cdr.cost))
+                }
+                Fact::Entry(entry) => {
+                    let amount = i128::from(entry.entry.amount.0);
+                    // With a reason it says what a call costs more than its CDR has.
+                    let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
+                    let calls = if is_of_cdr { amount } else { 0 };
+                    (entry.tenant, Sums { entries: amount, calls })
+                }
+                Fact::Event(_) | Fact::Audit(_) => continue,
+            };
+            if sums != Sums::default() {
+                self.read.push_back((record.number, tenant, sums));
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::archive::{ArchiveRecord, StreamHead};
+    use tandem_state::{Account, ClusterTime, LedgerEntry, NewEntry, NodeId, Principal};
+
+    use super::*;
+    use crate::storage::archive::store::ArchiveStore;
+    use crate::storage::disk::system;
+
+    const ACME: TenantId = TenantId(1);
+
+    fn entry(seq: u64, amount: i64) -> ArchiveRecord {
+        let entry = NewEntry {
+            kind: EntryKind::TopUp,
+            amount: Money(amount),
+            cdr: String::new(),
+            reason: "cash".into(),
+        };
+        let (author, at, balance) = (Principal::Node(NodeId(1)), ClusterTime(seq), Money(0));
+        let fact =
+            Fact::Entry(Box::new(LedgerEntry { tenant: ACME, number: seq + 1, at, entry, balance, author }));
+        ArchiveRecord { stream: Stream::Ledger, seq, position: seq + 1, fact }
+    }
+
+    fn state(count: u64, balance: i64) -> State {
+        let mut state = State::default();
+        state.streams.insert(Stream::Ledger, StreamHead { count, chain: [0; 32] });
+        state.billing.accounts.insert(ACME, Account { balance: Money(balance), ..Account::default() });
+        state
+    }
+
+    fn audit(books: &mut Books, archive: &Archive, state: &State) -> Vec<String> {
+        (0..100).find_map(|_| books.read_some(archive, state).unwrap()).unwrap()
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_balance_that_is_one_unit_off_its_ledger_is_named() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut store = ArchiveStore::open(&system(), &Arc::default(), dir.path(), 64 * 1024).unwrap();
+        for seq in 0..3 {
+            store.append(&[entry(seq, 100).into()]).unwrap();
+        }
+        let (archive, mut books) = (store.reader(), Books::default());
+        archive.shared.wait_indexed();
+        // The third entry is younger than this state.
+        assert_eq!(audit(&mut books, &archive, &state(2, 200)), [""; 0]);
+        assert_eq!(audit(&mut books, &archive, &state(3, 300)), [""; 0]);
+        let wrong = audit(&mut books, &archive, &state(3, 299));
+        assert_eq!(wrong, ["#1 (ledger +1, CDRs +0 millionths)"]);
+        let verdict = Verdict::default();
+        verdict.say(wrong);
+        assert_eq!(verdict.finding().level, Level::Failure);
+        store.sync_handle().close().await;
+    }
+}

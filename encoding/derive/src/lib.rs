@@ -1,0 +1,31 @@
+//! `#[derive(Record)]`: each field and variant has its number, `#[n(3)]`, and where it is younger than the first rules,
+//! the rules that it begins with, `#[n(3, since = 2)]`. A struct of one field without a number is written as that field.
+
+mod code;
+mod numbered;
+
+use proc_macro::TokenStream;
+use syn::{Data, DeriveInput, Error, Fields};
+
+/// See the crate `tandem-encoding`.
+#[proc_macro_derive(Record, attributes(n))]
+pub fn record(input: TokenStream) -> TokenStream {
+    let input = syn::parse_macro_input!(input as DeriveInput);
+    expand(&input).unwrap_or_else(Error::into_compile_error).into()
+}
+
+fn expand(input: &DeriveInput) -> syn::Result<proc_macro2::TokenStream> {
+    if !input.generics.params.is_empty() {
+        return Err(Error::new_spanned(&input.generics, "a record has no parameters"));
+    }
+    match &input.data {
+        Data::Struct(data) => match &data.fields {
+            Fields::Unnamed(fields) if fields.unnamed.len() == 1 && !numbered::has_number(fields) => {
+                Ok(code::transparent(&input.ident, &fields.unnamed))
+            }
+            fields => Ok(code::of_struct(&input.ident, &numbered::fields(fields)?)),
+        },
+        Data::Enum(data) => Ok(code::of_enum(&input.ident, &numbered::variants(data)?)),
+        Data::Union(_) => Err(Error::new_spanned(&input.ident, "a union is no record")),
+    }
+}

@@ -1,0 +1,133 @@
+//! DTMF by its tones (ITU-T Q.23, Q.24): for phones that send their digits as sound.
+//!
+//! Each block of 25.6 ms is measured at the eight frequencies by Goertzel's filter. A digit is a pair, one low and one high, that has
+//! nearly all of the block's energy, in two blocks in a row.
+
+/// Samples in a block: the filters then fall best between the frequencies.
+const BLOCK: u32 = 205;
+const LOW: [f32; 4] = [697.0, 770.0, 852.0, 941.0];
+const HIGH: [f32; 4] = [1_209.0, 1_336.0, 1_477.0, 1_633.0];
+const KEYS: [[char; 4]; 4] =
+    [['1', '2', '3', 'A'], ['4', '5', '6', 'B'], ['7', '8', '9', 'C'], ['*', '0', '#', 'D']];
+
+/// The least level of each tone, in samples: -30 dBm0 or so.
+const LEVEL_MIN: f32 = 500.0;
+/// One tone may be so many times as strong as the other (8 dB).
+const TWIST_MAX: f32 = 6.3;
+/// The pair's part of all that is heard. Speech has its energy everywhere.
+const SHARE_MIN: f32 = 0.8;
+
+/// Listens for digits, one sample after the other.
+#[derive(Debug, Default)]
+pub(super) struct Tones {
+    filters: [[Filter; 4]; 2],
+    energy: f32,
+    count: u32,
+    /// Of the last block.
+    before: Option<char>,
+    /// Told, and still heard.
+    told: Option<char>,
+}
+
+#[derive(Debug, Default, Clone, Copy)]
+struct Filter {
+    last: f32,
+    before: f32,
+}
+
+impl Filter {
+    fn hear(&mut self, sample: f32, coefficient: f32) {
+        let next = sample + coefficient * self.last - self.before;
+        (self.before, self.last) = (self.last, next);
+    }
+
+    /// The squared amplitude at its frequency.
+    fn power(&self, coefficient: f32) -> f32 {
+        let power = self.last * self.last + self.before * self.before - coefficient * self.last * self.before;
+        let half = BLOCK as f32 / 2.0;
+        power / (half * half)
+    }
+}
+
+fn coefficient(hz: f32) -> f32 {
+    2.0 * (std::f32::consts::TAU * hz / 8_000.0).cos()
+}
+
+impl Tones {
+    /// The digit that has begun with this sample's block.
+    pub(super) fn hear(&mut self, sample: i16) -> Option<char> {
+        let sample = f32::from(sample);
+        self.energy += sample * sample;
+        for (filters, tones) in self.filters.iter_mut().zip([LOW, HIGH]) {
+            filters.iter_mut().zip(tones).for_each(|(filter, hz)| filter.hear(sample, coefficient(hz)));
+        }
+        self.count += 1;
+        if self.count < BLOCK {
+            return None;
+        }
+        let now = self.judge();
+        let before = std::mem::replace(&mut self.before, now);
+        (self.filters, self.energy, self.count) = Default::default();
+        let is_sure = now == before;
+        if is_sure && now.is_none() {
+            self.told = None;
+        }
+        let new = now.filter(|_| is_sure && self.told != now);
+        self.told = new.or(self.told);
+        new
+    }
+
+    fn judge(&self) -> Option<char> {
+        let [low, high] = &self.filters;
+        let ((row, low), (column, high)) = (strongest(low, LOW)?, strongest(high, HIGH)?);
+        let is_loud = low.min(high) > LEVEL_MIN * LEVEL_MIN;
+        let is_even = low < high * TWIST_MAX && high < low * TWIST_MAX;
+        // A sine of amplitude a has the energy a^2 / 2.
+        let share = (low + high) / 2.0 * BLOCK as f32 / self.energy.max(1.0);
+        (is_loud && is_even && share > SHARE_MIN).then(|| KEYS.get(row)?.get(column).copied())?
+    }
+}
+
+/// Which of four, and its power.
+fn strongest(filters: &[Filter; 4], tones: [f32; 4]) -> Option<(usize, f32)> {
+    let powers = filters.iter().zip(tones).map(|(filter, hz)| filter.power(coefficient(hz))).enumerate();
+    powers.max_by(|(_, one), (_, other)| one.total_cmp(other))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A key for so many ms, and as long a pause.
+    fn key(key: char, ms: u32, level: f32) -> Vec<i16> {
+        let (row, column) =
+            (0..16).map(|at| (at / 4, at % 4)).find(|(row, column)| KEYS[*row][*column] == key).unwrap();
+        let tone = |hz: f32, at: u32| level * (std::f32::consts::TAU * hz * at as f32 / 8_000.0).sin();
+        let sound = (0..ms * 8).map(|at| (tone(LOW[row], at) + tone(HIGH[column], at)) as i16);
+        sound.chain(std::iter::repeat_n(0, usize::try_from(ms * 8).unwrap())).collect()
+    }
+
+    fn heard(sound: impl IntoIterator<Item = i16>) -> String {
+        let mut tones = Tones::default();
+        sound.into_iter().filter_map(|sample| tones.hear(sample)).collect()
+    }
+
+    #[test]
+    fn every_key_is_heard_once_loud_or_faint_and_twice_when_pressed_twice() {
+        let keys: String = KEYS.iter().flatten().chain(&['5', '5']).collect();
+        for (ms, level) in [(80, 8_000.0), (100, 800.0), (700, 15_000.0)] {
+            assert_eq!(heard(keys.chars().flat_map(|one| key(one, ms, level))), keys, "{ms} {level}");
+        }
+    }
+
+    #[test]
+    fn speech_has_no_digits() {
+        for name in
+            ["welcome", "invalid-choice", "leave-a-message", "message-saved", "goodbye", "ringing", "beep"]
+        {
+            let path = format!("{}/../prompts/en/{name}.wav", env!("CARGO_MANIFEST_DIR"));
+            let sound = crate::audio::of_wav(&std::fs::read(path).unwrap()).unwrap();
+            assert_eq!(heard(sound), "", "{name}");
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! What the buttons on the console's demo page do: a node is killed, frozen for a while, or started again; people do what the page wants to
+//! show.
+
+use std::net::{SocketAddr, SocketAddrV4};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::post;
+use axum::serve::Listener;
+use axum::{Json, Router, serve};
+use rustls::ServerConfig;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use serde::Deserialize;
+use serde_json::Value;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::sync::{Mutex, Semaphore};
+use tokio::time::timeout;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
+use tower_http::cors::{AllowOrigin, CorsLayer};
+
+use super::content;
+use super::layout::Layout;
+use super::scenarios::{self, Scene, Show};
+use crate::client::Client;
+
+/// Orders that wait.
+const ORDERS_MAX: usize = 16;
+/// The last part of the address of the people in shows.
+const HOST: u8 = 105;
+const SIP: u16 = 5060;
+
+/// A handshake may take so long, and so many go on at once.
+const HANDSHAKE: Duration = Duration::from_secs(2);
+const HANDSHAKES_MAX: usize = 256;
+
+/// What becomes of a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Act {
+    /// As by `kill -9`.
+    Kill,
+    /// It stands still for 30 s, and knows nothing of that.
+    Freeze,
+    /// It runs again.
+    Start,
+}
+
+/// An order for a node, by its name.
+pub(super) type Order = (String, Act);
+
+#[derive(Clone)]
+struct Stage {
+    orders: Sender<Order>,
+    apis: String,
+    /// One show at a time.
+    scene: Arc<Mutex<Scene>>,
+}
+
+/// Takes orders of operators from now on, until what it gives is dropped.
+pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<Order>> {
+    let (orders, taken) = channel(ORDERS_MAX);
+    let urls: Vec<String> = layout.nodes.iter().map(|node| node.api_url()).collect();
+    let (own, public) = layout.stages()?;
+    let listener = TcpListener::bind(own).await.with_context(|| own.to_string())?;
+    let secure = match public {
+        Some(address) => Some(Secure::bind(address, layout).await.with_context(|| address.to_string())?),
+        None => None,
+    };
+    // Where there is a public address, pages come from there by HTTPS.
+    let origins = urls.iter().flat_map(|url| [url.clone(), url.replacen("http:", "https:", 1)]);
+    let origins = origins.filter_map(|url| HeaderValue::from_str(&url).ok()).collect::<Vec<HeaderValue>>();
+    let pages = CorsLayer::new()
+        .allow_origin(AllowOrigin::list(origins))
+        .allow_methods([Method::POST])
+        .allow_headers([header::AUTHORIZATION]);
+    let scene = Scene {
+        own: SocketAddrV4::new(layout.host(HOST)?, SIP),
+        servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
+        school: own,
+        password: content::password()?,
+    };
+    let router = Router::new()
+        .route("/{node}/{act}", post(order))
+        .route("/show/{show}", post(show))
+        .route("/school", post(async |Json(question): Json<Value>| Json(scenarios::mark(&question))))
+        .layer(pages)
+        .with_state(Stage { orders, apis: urls.join(","), scene: Arc::new(Mutex::new(scene)) });
+    if let Some(secure) = secure {
+        tokio::spawn(serve(secure, router.clone()).into_future());
+    }
+    tokio::spawn(serve(listener, router).into_future());
+    Ok(taken)
+}
+
+/// HTTPS, by the certificate of the nodes. Handshakes go on side by side: who says nothing keeps nobody else waiting.
+struct Secure {
+    address: SocketAddr,
+    open: Receiver<(TlsStream<TcpStream>, SocketAddr)>,
+}
+
+impl Secure {
+    async fn bind(address: SocketAddr, layout: &Layout) -> anyhow::Result<Secure> {
+        let (certificate, key) = layout.certificate();
+        let chain = CertificateDer::pem_file_iter(certificate)?.collect::<Result<Vec<_>, _>>()?;
+        let config = ServerConfig::builder().with_no_client_auth();
+        let config = config.with_single_cert(chain, PrivateKeyDer::from_pem_file(key)?)?;
+        let (listener, acceptor) = (TcpListener::bind(address).await?, TlsAcceptor::from(Arc::new(config)));
+        let (ready, open) = channel(ORDERS_MAX);
+        tokio::spawn(async move {
+            let places = Arc::new(Semaphore::new(HANDSHAKES_MAX));
+            while let Ok(place) = Arc::clone(&places).acquire_owned().await {
+                let Ok((stream, from)) = listener.accept().await else { continue };
+                let (acceptor, ready) = (acceptor.clone(), ready.clone());
+                tokio::spawn(async move {
+                    if let Ok(Ok(stream)) = timeout(HANDSHAKE, acceptor.accept(stream)).await {
+                        let _ = ready.send((stream, from)).await;
+                    }
+                    drop(place);
+                });
+            }
+        });
+        Ok(Secure { address, open })
+    }
+}
+
+impl Listener for Secure {
+    type Io = TlsStream<TcpStream>;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (Self::Io, Self::Addr) {
+        match self.open.recv().await {
+            Some(open) => open,
+            None => std::future::pending().await,
+        }
+    }
+
+    fn local_addr(&self) -> std::io::Result<SocketAddr> {
+        Ok(self.address)
+    }
+}
+
+async fn order(State(stage): State<Stage>, Path(order): Path<Order>, headers: HeaderMap) -> StatusCode {
+    if let Err(refused) = stage.operator(&headers).await {
+        return refused;
+    }
+    match stage.orders.try_send(order) {
+        Ok(()) => StatusCode::ACCEPTED,
+        Err(_) => StatusCode::SERVICE_UNAVAILABLE,
+    }
+}
+
+async fn show(State(stage): State<Stage>, Path(show): Path<Show>, headers: HeaderMap) -> Response {
+    let client = match stage.operator(&headers).await {
+        Ok(client) => client,
+        Err(refused) => return refused.into_response(),
+    };
+    let Ok(scene) = stage.scene.try_lock() else { return StatusCode::CONFLICT.into_response() };
+    match scene.play(show, &client).await {
+        Ok(told) => Json(told).into_response(),
+        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")).into_response(),
+    }
+}
+
+impl Stage {
+    /// On whose authority this is asked.
+    async fn operator(&self, headers: &HeaderMap) -> Result<Client, StatusCode> {
+        let shown = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        let token = shown.and_then(|value| value.strip_prefix("Bearer ")).ok_or(StatusCode::UNAUTHORIZED)?;
+        let client = Client::new(&self.apis, token.to_owned()).map_err(|_| StatusCode::FORBIDDEN)?;
+        // What only an operator sees.
+        if client.is_ok("/v1/cluster").await { Ok(client) } else { Err(StatusCode::FORBIDDEN) }
+    }
+}

@@ -1,0 +1,90 @@
+//! The colleague of the demo: he calls whoever opens the link, and talks.
+
+use std::time::Duration;
+
+use anyhow::Context;
+use serde_json::{Value, json};
+use tandem_api::List;
+use tandem_api::views::{NewTokenView, RegistrationView};
+use tandem_media::audio;
+use tandem_media::g711::Law;
+use tandem_phones::voice_phone::{AtWork, Colleague};
+
+use super::credentials::{Credentials, Login};
+use super::layout::Layout;
+use crate::client::Client;
+
+/// Whose phone is in the browser, and who calls there.
+const GUEST: &str = "103";
+const COLLEAGUE: &str = "104";
+/// By which he logs in.
+const READER: &str = "you@demo.example";
+/// The last part of his own address.
+const HOST: u8 = 104;
+/// Between two looks for the guest.
+const LOOK: Duration = Duration::from_millis(300);
+const VOICE: &[u8] = include_bytes!("../../prompts/en/colleague.wav");
+
+/// A link that logs somebody in, once; with the URL of the first node.
+pub(super) async fn link(
+    layout: &Layout,
+    credentials: &Credentials,
+    is_made_up: bool,
+) -> anyhow::Result<Option<String>> {
+    let guest = if is_made_up { find(credentials, GUEST) } else { credentials.extensions.first() };
+    let Some(guest) = guest else { return Ok(None) };
+    let url = layout.first()?.api_url();
+    let client = Client::new(&url, credentials.admin_token.clone())?;
+    let body = if is_made_up {
+        // Whoever looks at the demo is its operator, and has a phone.
+        let (tenant, extension) = (&guest.tenant, &guest.number);
+        let reader = json!({"email": READER, "name": "You", "role": "operator", "tenant": tenant, "extension": extension});
+        let _: Value = client.post("/v1/config", &[], &json!({"users": [reader]})).await?;
+        json!({"user": READER, "once": true})
+    } else {
+        json!({"tenant": guest.tenant, "extension": guest.number, "once": true})
+    };
+    let made: NewTokenView = client.post("/v1/tokens", &[], &body).await.context("a link to the console")?;
+    Ok(made.url)
+}
+
+fn find<'a>(credentials: &'a Credentials, number: &str) -> Option<&'a Login> {
+    credentials.extensions.iter().find(|login| login.number == number)
+}
+
+/// Calls the guest's browser whenever it is opened, until this is dropped.
+pub(super) async fn call_guests(layout: &Layout, credentials: &Credentials) -> anyhow::Result<()> {
+    let Some((colleague, guest)) = find(credentials, COLLEAGUE).zip(find(credentials, GUEST)) else {
+        return Ok(());
+    };
+    let apis: Vec<String> = layout.nodes.iter().map(|node| node.api_url()).collect();
+    let client = Client::new(&apis.join(","), credentials.admin_token.clone())?;
+    let phone = start(layout, colleague)?;
+    let path = format!("/v1/tenants/{}/registrations", guest.tenant);
+    let mut met: Vec<String> = Vec::new();
+    loop {
+        let found: anyhow::Result<List<RegistrationView>> = client.get(&path, &[]).await;
+        let browsers = found.into_iter().flat_map(|list| list.items);
+        let browsers = browsers.filter(|row| row.number == GUEST && row.transport.starts_with("ws"));
+        for browser in browsers.filter(|row| row.state == "ok") {
+            if !met.contains(&browser.contact) {
+                phone.call(GUEST);
+                met.push(browser.contact);
+            }
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+fn start(layout: &Layout, login: &Login) -> anyhow::Result<AtWork> {
+    let samples = audio::of_wav(VOICE).context("the colleague's voice")?;
+    let colleague = Colleague {
+        number: login.number.clone(),
+        domain: login.domain.clone(),
+        password: login.password.clone(),
+        host: layout.host(HOST)?,
+        servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
+        voice: samples.into_iter().map(|sample| Law::Mu.encode(sample)).collect(),
+    };
+    colleague.start().context("the colleague's phone")
+}

@@ -1,0 +1,47 @@
+//! A call goes after a person, with real sound: who answers hears who calls, and talks to him after pressing 1.
+
+use crate::support::baresip::Baresip;
+use crate::support::demo::Demo;
+use crate::support::{SOON, eventually, ivr, tone};
+use std::time::Duration;
+
+#[test]
+fn a_person_hears_who_calls_before_he_takes_the_call() {
+    let demo = Demo::start();
+    let (a, b, c) = (demo.account(), demo.account(), demo.account());
+    let flow = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "find"}}], "flows": [
+        {"name": "find", "start": "find", "steps": {
+            "find": {"follow": {"to": [b.number, c.number], "ring": "30s"}, "then": {"no_answer": "bye"}},
+            "bye": {"play": {"prompt": "goodbye"}}}}]}]});
+    assert_eq!(demo.ask(1, "POST", "/v1/config", &flow.to_string()).expect("the node answers").0, 200);
+    let (low, middle, high) = (500.0, 900.0, 1300.0);
+    let caller = Baresip::start(&a, demo.host(), demo.sip(1), low);
+    let mobile = Baresip::start(&b, demo.host(), demo.sip(2), high);
+    // Something answers there that presses nothing.
+    let voicemail = Baresip::start(&c, demo.host(), demo.sip(3), middle);
+    for account in [&a, &b, &c] {
+        demo.await_registrations(1, account, 1);
+    }
+    caller.command("dial", &format!("sip:600@{}", a.domain));
+    let accept = tone::prompt("accept-call");
+    for phone in [&mobile, &voicemail] {
+        eventually(Duration::from_secs(30), "who answers is asked", || {
+            phone.heard().filter(|heard| heard.holds(&accept) > 0.9)
+        });
+    }
+    // What the caller said when he was asked for his name.
+    eventually(SOON, "the name", || mobile.heard().filter(|heard| heard.seconds_of(low) >= 1));
+    let of_others = |phone: &Baresip, tone: f64| phone.heard().map_or(0, |heard| heard.seconds_of(tone));
+    assert_eq!((of_others(&caller, middle), of_others(&caller, high)), (0, 0), "nobody is through yet");
+
+    ivr::press(&mobile, "1", |heard| heard.last_second().share(low) > 0.8);
+    eventually(SOON, "the caller hears him", || {
+        caller.heard().filter(|heard| heard.last_second().share(high) > 0.8)
+    });
+    eventually(SOON, "the other one is left", || {
+        (demo.items(1, "/v1/calls")[0]["legs"].as_array()?.len() == 2).then_some(())
+    });
+    caller.hang_up();
+    demo.await_no_calls(&a);
+    assert_eq!(of_others(&caller, middle), 0, "a voicemail never got the call");
+}

@@ -1,0 +1,105 @@
+//! A student keys his number and his PIN, the school's server is asked, and his result is read out.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::baresip::Baresip;
+use crate::support::demo::Demo;
+use crate::support::web::{self, Asked};
+use crate::support::{SOON, eventually, ivr, tone};
+use serde_json::{Value, json};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::mpsc::Receiver;
+use std::time::Duration;
+
+const NUMBER: &str = "5550142";
+const PIN: &str = "90817263";
+
+/// A server that knows one student. It gives what it was asked.
+fn school() -> (SocketAddr, Receiver<Asked>) {
+    web::serve(|asked| {
+        let question: Value = serde_json::from_str(&asked.body).expect("a question");
+        let is_known = question["values"] == json!({"number": NUMBER, "pin": PIN});
+        let answer = if is_known {
+            json!({"outcome": "passed", "values": {"mark": 87}})
+        } else {
+            json!({"outcome": "unknown"})
+        };
+        (200, answer.to_string())
+    })
+}
+
+fn serve(demo: &Demo, school: SocketAddr) {
+    let body = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "results"}}], "flows": [
+        {"name": "results", "start": "greet", "steps": {
+            "greet": {"menu": {"prompt": "welcome", "timeout": "20s"}, "then": {"1": "number"}},
+            "number": {"collect": {"prompt": "enter-number", "as": "number", "timeout": "10s"}, "then": {"done": "pin"}},
+            "pin": {"collect": {"prompt": "enter-pin", "as": "pin", "least": 4, "most": 8, "timeout": "10s"}, "then": {"done": "ask"}},
+            "ask": {"http": {"url": format!("http://{school}/result"), "sends": ["number", "pin"], "returns": ["mark"]},
+                    "then": {"passed": "read", "unknown": "greet", "failed": "sorry"}},
+            "read": {"say": {"text": "the-answer-is {mark:number}"}, "then": {"done": "greet"}},
+            "sorry": {"play": {"prompt": "not-available"}, "then": {"done": "greet"}},
+        }}
+    ]}]});
+    let (code, text) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(code, 200, "{text}");
+}
+
+/// Goes through the flow from its menu on, until this is heard.
+fn ask(caller: &Baresip, prompt: &str) {
+    let asked = tone::prompt("enter-number");
+    ivr::press(caller, "1", |heard| heard.holds(&asked) > 0.8);
+    // `*` begins anew, should the menu's key have come twice.
+    for key in format!("*{NUMBER}#{PIN}").chars() {
+        caller.command("sndcode", &key.to_string());
+        std::thread::sleep(Duration::from_millis(150));
+    }
+    let answer = tone::prompt(prompt);
+    eventually(Duration::from_secs(20), prompt, || caller.heard().filter(|heard| heard.holds(&answer) > 0.9));
+}
+
+/// The files under this folder that have the text in them.
+fn files_with(text: &str, folder: &Path) -> Vec<String> {
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+        let path = entry.path();
+        if path.is_dir() {
+            found.extend(files_with(text, &path));
+        } else if std::fs::read(&path)
+            .is_ok_and(|bytes| bytes.windows(text.len()).any(|part| part == text.as_bytes()))
+        {
+            found.push(path.display().to_string());
+        }
+    }
+    found
+}
+
+#[test]
+fn a_student_hears_his_mark_and_his_pin_is_in_no_log() {
+    let demo = Demo::start();
+    let a = demo.account();
+    let (at, questions) = school();
+    serve(&demo, at);
+    let caller = Baresip::start(&a, demo.host(), demo.sip(1), 500.0);
+    demo.await_registrations(1, &a, 1);
+    caller.command("dial", &format!("sip:600@{}", a.domain));
+
+    // A server inside is nobody's business, unless the provider says so.
+    ask(&caller, "not-available");
+    assert!(questions.try_recv().is_err(), "it was asked");
+    let inner = r#"{"inner_networks": [{"network": "127.0.0.0/8"}]}"#;
+    let (code, text) = demo.ask(2, "POST", "/v1/config", inner).expect("the node answers");
+    assert_eq!(code, 200, "{text}");
+
+    ask(&caller, "say-80");
+    let asked = questions.recv_timeout(SOON).expect("a question");
+    let question: Value = serde_json::from_str(&asked.body).expect("JSON");
+    assert_eq!((&question["from"], &question["to"]), (&json!(a.number), &json!("600")));
+    assert_eq!(question["values"], json!({"number": NUMBER, "pin": PIN}));
+    caller.hang_up();
+    demo.await_no_calls(&a);
+    assert_eq!(files_with(PIN, &demo.dir), Vec::<String>::new());
+    assert!(
+        !files_with("a flow's server does not answer", &demo.dir).is_empty(),
+        "the log is looked through"
+    );
+}

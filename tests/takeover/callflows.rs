@@ -1,0 +1,64 @@
+//! A caller whom the switch itself serves keeps the place in the callflow when the node dies: in a menu, while it rings, and
+//! when two talk.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::demo::Demo;
+use crate::support::phone::Phone;
+use crate::support::standing_calls::back;
+use crate::support::talk::Ringing;
+use crate::support::{SOON, eventually, ivr};
+
+/// Waits until this node's log has the call in this state.
+fn await_state(demo: &Demo, node: u8, state: &str) {
+    eventually(SOON, state, || (demo.items(node, "/v1/calls").first()?["state"] == state).then_some(()));
+}
+
+#[test]
+fn a_caller_in_a_menu_keeps_the_place_at_the_next_node() {
+    let demo = Demo::start();
+    let (desk, a) = (demo.account(), demo.account());
+    ivr::serve(&demo, &desk.number);
+    let mut callee = Phone::registered(&demo, &desk, 3);
+    let mut caller = Phone::registered(&demo, &a, 1);
+    for node in 1..=3 {
+        demo.await_registrations(node, &desk, 1);
+    }
+    let mut out = caller.call("600");
+    caller.expect(&mut out, 200);
+    await_state(&demo, 2, "answered");
+
+    demo.kill(1);
+    caller.turn_to(demo.sip(2));
+    let told = caller.is_told(&out);
+    out.leg.refresh(&told);
+    caller.press(&mut out, '1');
+    let inc = callee.rings();
+    back(&demo, 1);
+
+    // Now the second node dies, while the desk rings.
+    demo.kill(2);
+    caller.turn_to(demo.sip(1));
+    let told = caller.is_told(&out);
+    out.leg.refresh(&told);
+    let mut call = Ringing { caller, out, callee, inc };
+    call.again();
+    let Ringing { mut caller, out, mut callee, mut inc } = call;
+    callee.answer(&mut inc, 200, "OK");
+    callee.hang_up(&mut inc);
+    caller.ended(&out);
+    eventually(SOON, "no call is left over", || demo.items(3, "/v1/calls").is_empty().then_some(()));
+    // What rang when its node died, what was answered then, and the menu.
+    let mut told: Vec<String> = demo
+        .items(3, "/v1/cdrs")
+        .iter()
+        .map(|cdr| format!("{} {} {}", cdr["to"], cdr["status"], cdr["cause"]).replace('"', ""))
+        .collect();
+    told.sort();
+    let desk = &desk.number;
+    let wanted = [
+        format!("{desk} answered normal_clearing"),
+        format!("{desk} not_answered node_lost"),
+        "600 answered normal_clearing".to_owned(),
+    ];
+    assert_eq!(told, wanted);
+}

@@ -1,0 +1,82 @@
+//! Finds out that a worker's process stood still (a stop signal, a frozen machine), and keeps old sound from going out.
+
+use std::io;
+use std::net::{SocketAddr, UdpSocket};
+use std::sync::Arc;
+
+use crate::clock::Clock;
+use crate::rtp::io::PacketIo;
+
+/// A worker that is so late is no matter of a busy machine.
+const STALL_US: u64 = 500_000;
+
+/// A worker's way to the kernel, which sends nothing between a stall and the next [`Watched::look`].
+///
+/// Each look is compared with the one before it, so no stall lies between two of them unseen. One datagram can still be
+/// old: when the process stops in the few instructions between the check and the system call.
+pub(super) struct Watched<I> {
+    io: I,
+    clock: Arc<dyn Clock>,
+    awake_us: u64,
+}
+
+impl<I> Watched<I> {
+    pub(super) fn new(io: I, clock: Arc<dyn Clock>) -> Self {
+        Watched { io, awake_us: clock.monotonic_us(), clock }
+    }
+
+    /// The time of the last look.
+    pub(super) fn awake_us(&self) -> u64 {
+        self.awake_us
+    }
+
+    /// Reads the clock. After a stall: how late the worker is, in microseconds. It meant to sleep until `asleep_until_us`.
+    pub(super) fn look(&mut self, asleep_until_us: u64) -> Option<u64> {
+        let due_us = self.awake_us.max(asleep_until_us);
+        self.awake_us = self.clock.monotonic_us();
+        Some(self.awake_us.saturating_sub(due_us)).filter(|late_us| *late_us >= STALL_US)
+    }
+}
+
+impl<I: PacketIo> PacketIo for Watched<I> {
+    fn receive(&mut self, socket: &UdpSocket, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
+        self.io.receive(socket, buffer)
+    }
+
+    fn send(&mut self, socket: &UdpSocket, packet: &[u8], to: SocketAddr) -> bool {
+        self.clock.monotonic_us().saturating_sub(self.awake_us) < STALL_US && self.io.send(socket, packet, to)
+    }
+
+    fn flush(&mut self) {
+        self.io.flush();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::clock::ManualClock;
+    use crate::rtp::io::OneByOne;
+
+    #[test]
+    fn the_datagram_in_hand_is_not_sent_after_a_stall() {
+        let clock = Arc::new(ManualClock::default());
+        let mut watched = Watched::new(OneByOne, clock.clone());
+        let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
+        let to = socket.local_addr().unwrap();
+        clock.advance_us(STALL_US - 1);
+        assert!(watched.send(&socket, b"late", to));
+        clock.advance_us(1);
+        assert!(!watched.send(&socket, b"old", to));
+        assert_eq!(watched.look(0), Some(STALL_US));
+        assert!(watched.send(&socket, b"new", to));
+    }
+
+    #[test]
+    fn a_sleep_that_was_meant_is_no_stall() {
+        let clock = Arc::new(ManualClock::default());
+        let mut watched = Watched::new(OneByOne, clock.clone());
+        clock.advance_us(10 * STALL_US);
+        assert_eq!([watched.look(10 * STALL_US), watched.look(0)], [None, None]);
+    }
+}
