@@ -27,7 +27,6 @@ mod trace;
 use std::future::Future;
 use std::time::Duration;
 
-pub(crate) use cdrs::csv;
 pub(crate) use cluster::prepare;
 
 use crate::cli::{

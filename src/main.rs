@@ -3,7 +3,6 @@
 //! Nothing is decided here: nodes are wired from the crates below, and every other command talks to a node's HTTP API.
 //! Start reading at `cli`, then `node` and `demo`.
 
-mod classic;
 mod cli;
 mod client;
 mod commands;

@@ -7,8 +7,6 @@ mod certificate;
 #[cfg(feature = "faults")]
 mod faults;
 mod fax_check;
-mod feed_files;
-mod feeds;
 pub(crate) mod first_token;
 mod limits;
 mod logs;
@@ -116,10 +114,9 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
 fn start_services(services: &Services, config: &Config, cluster: &Cluster, prometheus: PrometheusHandle) {
     let node = cluster.clone();
     services.spawn("log-names", move || logs::name_nodes(node.clone()));
-    let node = cluster.clone();
-    services.spawn("cdr-feeds", move || feeds::serve(node.clone()));
-    let (node, data) = (cluster.clone(), config.data.clone());
-    services.spawn("cdr-files", move || feed_files::serve(node.clone(), data.clone()));
+    for job in tandem_jobs::cdr_exports(cluster, config.data.clone()) {
+        services.spawn(job.name, job.start);
+    }
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::hand_over(config.clone(), node.clone()));
     if cluster.role() == Role::Full {

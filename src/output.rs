@@ -1,14 +1,13 @@
 //! Printing: tables for people, JSON and YAML for programs, errors on standard error.
 
-mod plain;
 mod table;
 
 use std::io::{self, IsTerminal, Write};
 
 use serde::Serialize;
 
-pub(crate) use self::plain::{plain, plain_lines};
 pub(crate) use self::table::{Cell, columns, table};
+pub(crate) use tandem_state::escape::{plain, plain_lines};
 
 use crate::cli::Format;
 

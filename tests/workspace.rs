@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// Which crates of ours each crate may depend on.
-const EDGES: [(&str, &[&str]); 16] = [
+const EDGES: [(&str, &[&str]); 17] = [
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
     ("tandem-encoding", &["tandem-encoding-derive"]),
@@ -31,7 +31,6 @@ const EDGES: [(&str, &[&str]); 16] = [
             "tandem-sip",
             "tandem-media",
             "tandem-state",
-            "tandem-billing",
             "tandem-switching",
             "tandem-transport",
             "tandem-cluster",
@@ -48,6 +47,8 @@ const EDGES: [(&str, &[&str]); 16] = [
             "tandem-cluster",
         ],
     ),
+    // The back office knows no SIP.
+    ("tandem-jobs", &["tandem-billing", "tandem-cluster", "tandem-state", "tandem-transport"]),
     // Phones that are browsers encrypt as such.
     ("tandem-phones", &["tandem-media"]),
     // It sees the switch from outside, as phones and operators do.

@@ -5,16 +5,12 @@
 //! The only crate that names ractor. Start reading at [`start`] and `endpoint`, then `machine_actor` (the shared loop) and
 //! `tenants` (restarts). RTP never passes through here; media does not share an actor's fate.
 
-mod calendars;
 mod calls;
 mod follower;
 mod freezes;
-mod invoices;
-mod mails;
 mod media;
 mod metric;
 mod peers;
-mod periods;
 mod presence;
 mod registrations;
 mod shared;

@@ -24,6 +24,7 @@ use tandem_transport::sip::{Certificate, Gate, Limits, SipConfig, SipTransport, 
 use tokio::sync::{Mutex, mpsc};
 
 use crate::calls::drain;
+use crate::freezes;
 use crate::media::prompts;
 use crate::media::recordings::{self, Recordings};
 use crate::peers::messages::{Ask, Told, decode, encode};
@@ -39,7 +40,6 @@ use crate::supervision::registry::Children;
 use crate::supervision::root::{FromMedia, Node};
 use crate::supervision::services::Services;
 use crate::trunks::{dns, options_pings, rate_decks, registration};
-use crate::{calendars, freezes, invoices, mails, periods};
 
 /// What a switch is started with.
 #[derive(Debug, Clone)]
@@ -185,13 +185,9 @@ fn start_services(services: &Services, shared: &Arc<Shared>) {
     services.spawn("trunk-pings", with(shared, options_pings::serve));
     services.spawn("trunk-registrations", with(shared, registration::serve));
     services.spawn("recordings", with(shared, recordings::serve));
-    services.spawn("mail", with(shared, mails::serve));
-    services.spawn("invoices", with(shared, invoices::serve));
-    services.spawn("billing-periods", with(shared, periods::serve));
     services.spawn("rate-decks", with(shared, rate_decks::serve));
     services.spawn("subscriptions", with(shared, subscriptions::serve));
     services.spawn("instant-messages", with(shared, instant_messages::serve));
-    services.spawn("calendars", with(shared, calendars::serve));
     services.spawn("prompts", with(shared, prompts::prepare));
 }
 

@@ -4,7 +4,6 @@ mod account;
 mod audit;
 mod ban;
 mod call;
-mod cdr;
 mod cluster;
 mod event;
 mod explain;
@@ -23,7 +22,6 @@ pub use account::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryV
 pub use audit::AuditView;
 pub use ban::{BanView, RefusedView};
 pub use call::{BusyView, CallView, LegView};
-pub use cdr::{CdrView, QualityView, TariffView};
 pub use cluster::{
     CheckupView, ClusterKeyView, DrainView, FindingView, HashView, InvitationView, MemberView, NodeHashView,
     OtherView, SalvageView, StatusView, SurvivesView,
@@ -37,15 +35,17 @@ pub use rates::{PriceChangeView, RateImportView, RateVersionView, RerateView, Re
 pub use recording::{RecordedLegView, RecordingView};
 pub use registration::RegistrationView;
 pub use session::{PhoneView, SecondFactorView, SessionView};
+pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
 pub use token::{NewTokenView, TokenView};
 pub use trace::SipMessageView;
 pub use voicemail::MessageView;
 
+pub(crate) use tandem_billing::cdr::word;
 use tandem_state::{NodeId, Principal, State, TenantId};
 
 /// A tenant's name; one that was removed is shown by its number.
 pub(crate) fn tenant_name(state: &State, id: TenantId) -> String {
-    state.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
+    state.tenant_name(id)
 }
 
 /// A node's name, also after the node was removed.
@@ -60,13 +60,5 @@ pub(crate) fn principal(state: &State, principal: &Principal) -> String {
         // A person is known by his address.
         Principal::Token(email) if email.contains('@') => format!("user:{email}"),
         Principal::Token(id) => format!("token:{id}"),
-    }
-}
-
-/// A plain enum of the state as the text that serde gives it.
-pub(crate) fn word(value: impl serde::Serialize) -> String {
-    match serde_json::to_value(value) {
-        Ok(serde_json::Value::String(text)) => text,
-        Ok(_) | Err(_) => String::new(),
     }
 }

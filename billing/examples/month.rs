@@ -5,7 +5,7 @@
 
 use std::time::Instant;
 
-use tandem_billing::{Calls, Document};
+use tandem_billing::invoice::{Calls, Document};
 use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::config::{Billing, ConfigChange, Issuer, RateDeck, Tenant, Terms};
 use tandem_state::*;

@@ -73,6 +73,9 @@ impl Switch {
         let running =
             tandem_actors::start(cluster.clone(), &self.services, switch_config(config, cluster, self))
                 .await?;
+        for job in tandem_jobs::back_office(cluster) {
+            self.services.spawn(job.name, job.start);
+        }
         #[cfg(feature = "faults")]
         tokio::spawn(super::faults::serve(
             config.data.clone(),

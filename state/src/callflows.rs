@@ -4,13 +4,20 @@ pub(crate) mod callflow;
 pub(crate) mod inner_network;
 pub(crate) mod object;
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
-use crate::config::Callflow;
+use crate::config::{Callflow, InnerNetwork};
 use crate::ids::TenantId;
 use crate::tables::State;
 
 impl State {
+    /// Whether the provider's `inner_networks` let a tenant's URL reach this private address.
+    pub fn allows_inner_address(&self, address: IpAddr) -> bool {
+        let mut inner = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
+        inner.any(|inner| inner.addresses().is_some_and(|network| network.has(address)))
+    }
+
     /// A callflow of a tenant, without the steps that its plans don't come with: a call that would go there ends.
     pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
         let flow = self.config.flows.get(&(tenant, name.to_owned()))?;

@@ -15,6 +15,7 @@ pub mod calls;
 pub mod command;
 pub mod conferences;
 pub mod config;
+pub mod escape;
 pub mod event;
 #[cfg(test)]
 mod fixture;

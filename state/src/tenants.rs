@@ -48,6 +48,11 @@ pub struct Usage {
 }
 
 impl State {
+    /// A tenant's name, or `#` and its id if the tenant was removed.
+    pub fn tenant_name(&self, id: TenantId) -> String {
+        self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
+    }
+
     /// The tenant of a SIP domain (in any case).
     pub fn tenant_by_domain(&self, domain: &str) -> Option<(TenantId, &Tenant)> {
         let id = self.index.claims.get(&(Kind::Tenant, domain.to_ascii_lowercase()))?.0;

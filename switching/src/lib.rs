@@ -7,7 +7,6 @@
 //!
 //! It must never know: sockets, actors, Raft, disks, clocks.
 
-pub mod calendar;
 pub mod call;
 pub mod context;
 pub mod endpoint;
@@ -17,7 +16,6 @@ pub mod features;
 mod fixture;
 pub mod machine;
 pub mod metric;
-pub mod periods;
 pub mod presence;
 pub mod proposal;
 pub mod refusal;

@@ -116,7 +116,7 @@ fn panics_in_a_calls_actor_are_not_heard_in_it_or_in_another_and_it_can_still_be
 
 #[test]
 fn each_background_service_is_restarted_after_a_panic_and_works_again() {
-    const SERVICES: [&str; 20] = [
+    const SERVICES: [&str; 21] = [
         "sip-receive",
         "media-events",
         "freeze-detection",
@@ -132,6 +132,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "subscriptions",
         "instant-messages",
         "calendars",
+        "calendar-status",
         "guard",
         "log-names",
         "cdr-feeds",

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_billing::Document;
+use tandem_billing::invoice::Document;
 use tandem_state::TenantId;
 use tandem_state::config::Invoice;
 

@@ -1,7 +1,7 @@
 //! Invoices.
 
 use serde::{Deserialize, Serialize};
-use tandem_billing::Document;
+use tandem_billing::invoice::Document;
 use tandem_state::State;
 use tandem_state::config::Invoice;
 use utoipa::ToSchema;

@@ -1,89 +1,72 @@
 //! HTTP CDR feeds. The leader posts the CDRs in order, and commits each feed's position, from which the next leader
 //! continues. Delivery is at least once: a receiver recognises a repeated CDR by its `id`.
 
-use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::sync::OnceLock;
+use std::time::Duration;
 
-use futures_util::StreamExt as _;
-use futures_util::stream::FuturesUnordered;
 use jiff::tz::TimeZone;
 use ring::hmac;
-use tandem_api::views::CdrView;
+use tandem_billing::cdr::{CdrView, classic, csv};
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
-use tandem_state::{Command, Principal, State, TenantId};
+use tandem_state::{Command, State, TenantId};
 use tandem_transport::redirect::{self, Follow};
 
-use crate::{classic, commands};
+use crate::runner::{Failure, Job};
 
-/// Between two looks for new ones.
-const LOOK: Duration = Duration::from_secs(1);
-/// That are sent at once.
+/// The most CDRs in one request.
 const AT_ONCE: usize = 500;
-/// A server takes them within this time.
+/// The time for one request.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// After a fault it is asked again after this, and after each further one later.
-const RETRY: Duration = Duration::from_secs(2);
-const RETRY_MAX: Duration = Duration::from_secs(300);
 
-/// The delivery state of one feed.
-#[derive(Default)]
-struct Delivery {
-    is_running: bool,
-    failure: Option<Failure>,
+pub(crate) struct Feeds {
+    cluster: Cluster,
+    http: OnceLock<reqwest::Result<reqwest::Client>>,
 }
 
-struct Failure {
-    times: u32,
-    retry_at: Instant,
-    why: String,
-}
-
-impl Delivery {
-    fn is_due(&self) -> bool {
-        !self.is_running && self.failure.as_ref().is_none_or(|failure| failure.retry_at <= Instant::now())
-    }
-
-    fn ended(&mut self, feed: String, sent: Result<(), String>) {
-        self.is_running = false;
-        let times = self.failure.take().map_or(0, |failure| failure.times);
-        let Err(why) = sent else { return };
-        let pause = RETRY.saturating_mul(1 << times.min(10)).min(RETRY_MAX);
-        tracing::warn!(feed, why, retry_s = pause.as_secs(), "CDRs wait for their server");
-        metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed).increment(1);
-        self.failure = Some(Failure { times: times + 1, retry_at: Instant::now() + pause, why });
+impl Feeds {
+    pub(crate) fn new(cluster: Cluster) -> Feeds {
+        Feeds { cluster, http: OnceLock::new() }
     }
 }
 
-/// Each feed has a request of its own under way, so a slow server delays no other.
-pub(super) async fn serve(cluster: Cluster) {
-    let Ok(http) = client() else { return tracing::error!("CDR feeds can't be served: no HTTP client") };
-    let (cluster, http) = (&cluster, &http);
-    let (mut deliveries, mut running) = (BTreeMap::<String, Delivery>::new(), FuturesUnordered::new());
-    let mut looks = tokio::time::interval(LOOK);
-    loop {
-        tokio::select! {
-            Some((name, sent)) = running.next() => {
-                deliveries.entry(String::clone(&name)).or_default().ended(name, sent);
-                continue;
-            }
-            _ = looks.tick() => {}
-        }
-        let feeds = posted_feeds(cluster);
-        deliveries
-            .retain(|name, delivery| delivery.is_running || feeds.iter().any(|feed| feed.name == *name));
-        let faults = deliveries
-            .iter()
-            .filter_map(|(name, one)| Some(format!("{name}: {}", one.failure.as_ref()?.why)));
-        cluster.warn("CDR feeds", faults, "look at the feed's server; no CDR is lost, they wait for it");
-        for feed in feeds {
-            let delivery = deliveries.entry(feed.name.clone()).or_default();
-            if delivery.is_due() {
-                delivery.is_running = true;
-                running.push(async move { (feed.name.clone(), send(cluster, http, &feed).await) });
-            }
-        }
+impl Job for Feeds {
+    /// The feed's name.
+    type Key = String;
+    const NAME: &'static str = "cdr-feeds";
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const RETRY: Duration = Duration::from_secs(2);
+    const RETRY_MAX: Duration = Duration::from_secs(300);
+
+    fn keys(&self) -> Vec<String> {
+        let view = self.cluster.view();
+        let posted = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.is_of_files());
+        posted.map(|feed| feed.name.clone()).collect()
+    }
+
+    async fn run(&self, name: &String, _: u32) -> Result<(), String> {
+        let Some(feed) = self.cluster.view().find::<CdrFeed>(TenantId::PROVIDER, name).cloned() else {
+            return Ok(());
+        };
+        let http =
+            self.http.get_or_init(client).as_ref().map_err(|error| format!("no HTTP client: {error}"))?;
+        send(&self.cluster, http, &feed).await
+    }
+
+    fn log_failure(&self, feed: &String, failure: &Failure, _: bool) {
+        tracing::warn!(
+            feed,
+            why = failure.error,
+            retry_s = failure.wait.as_secs(),
+            "CDRs wait for their server"
+        );
+        metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed.clone()).increment(1);
+    }
+
+    fn report(&self, failures: Vec<(&String, &Failure)>) {
+        let faults = failures.iter().map(|(name, failure)| format!("{name}: {}", failure.error));
+        self.cluster.warn("CDR feeds", faults, "check the feed's server; no CDR is lost");
     }
 }
 
@@ -93,12 +76,6 @@ fn client() -> reqwest::Result<reqwest::Client> {
     let builder = || reqwest::Client::builder().no_proxy().timeout(PATIENCE).redirect(redirects());
     // A machine without any CA's certificates can still speak plain HTTP.
     builder().build().or_else(|_| builder().tls_certs_only([]).build())
-}
-
-/// The feeds that this node posts to: none unless it leads.
-fn posted_feeds(cluster: &Cluster) -> Vec<CdrFeed> {
-    let (view, leads) = (cluster.view(), cluster.is_leader());
-    view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| leads && !feed.is_of_files()).cloned().collect()
 }
 
 /// Sends all that there are, piece by piece.
@@ -135,8 +112,7 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
             return Err(format!("it answers {}", answer.status()));
         }
         let command = Command::FeedRead { feed: feed.name.clone(), next };
-        let noted = cluster.propose(Principal::Node(cluster.node_id()), None, command).await;
-        noted.map_err(|error| error.to_string())?.outcome.map_err(|refusal| refusal.to_string())?;
+        crate::commit(cluster, command).await?;
     }
 }
 
@@ -150,7 +126,7 @@ pub(super) fn written(
             let text = serde_json::to_string(&serde_json::json!({ "items": cdrs }));
             Ok(("application/json", text.map_err(|error| error.to_string())?))
         }
-        CdrFormat::Csv => Ok(("text/csv", commands::csv(&cdrs).map_err(|error| error.to_string())?)),
+        CdrFormat::Csv => Ok(("text/csv", csv::layout(&cdrs).map_err(|error| error.to_string())?)),
         CdrFormat::Classic => {
             let zone = |tenant: &Tenant| Some((tenant.name.clone(), TimeZone::get(&tenant.timezone).ok()?));
             let zones = view.config.tenants.values().filter_map(|tenant| zone(tenant)).collect();

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_api::views::CdrView;
+use tandem_state::escape::plain;
 
-use crate::output::plain;
+use super::CdrView;
 
 const HEADER: &str = "From\tTo\tDate/Time\tDuration\tBilling\tCost\tStatus\n";
 
 /// CDRs in their given order, each in its tenant's zone (UTC where none is known).
-pub(crate) fn layout(cdrs: &[CdrView], zones: &BTreeMap<String, TimeZone>) -> String {
+pub fn layout(cdrs: &[CdrView], zones: &BTreeMap<String, TimeZone>) -> String {
     let rows = cdrs.iter().map(|cdr| row(cdr, zones.get(&cdr.tenant).unwrap_or(&TimeZone::UTC)));
     HEADER.to_owned() + &rows.collect::<String>()
 }

@@ -9,10 +9,10 @@ use krilla::{Document as Pdf, color::rgb};
 use rustybuzz::{Face, Feature, UnicodeBuffer};
 use tandem_state::billing::money::Money;
 
-use crate::{Document, Had, Usage};
+use super::{Document, Had, Usage};
 
-const REGULAR: &[u8] = include_bytes!("../fonts/Inter-Regular.otf");
-const BOLD: &[u8] = include_bytes!("../fonts/Inter-SemiBold.otf");
+const REGULAR: &[u8] = include_bytes!("../../fonts/Inter-Regular.otf");
+const BOLD: &[u8] = include_bytes!("../../fonts/Inter-SemiBold.otf");
 
 /// In points.
 const WIDTH: f32 = 595.0;

@@ -1,16 +1,16 @@
-//! A call detail record.
+//! A CDR as the API, the CLI and the feeds export it.
+
+pub mod classic;
+pub mod csv;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::{Cdr, Charge, Quality, State};
+use tandem_state::{Cdr, Charge, ClusterTime, Quality, State};
 use utoipa::ToSchema;
 
-use super::{node_name, tenant_name, word};
-use crate::time::rfc3339;
-
 /// One attempt from one party to one destination.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 pub struct CdrView {
     /// `<call>-<attempt>`.
     pub id: String,
@@ -118,15 +118,15 @@ impl CdrView {
             interaction: cdr.interaction.to_string(),
             call: cdr.call.to_string(),
             attempt: cdr.attempt,
-            tenant: tenant_name(state, cdr.tenant),
+            tenant: state.tenant_name(cdr.tenant),
             direction: word(cdr.direction),
             from: cdr.from.number.clone(),
             from_name: cdr.from.name.clone(),
             to: cdr.to.number.clone(),
             to_name: cdr.to.name.clone(),
-            start: rfc3339(cdr.start),
-            answer: cdr.answer.map(rfc3339),
-            end: rfc3339(cdr.end),
+            start: cdr.start.rfc3339(),
+            answer: cdr.answer.map(ClusterTime::rfc3339),
+            end: cdr.end.rfc3339(),
             duration_s: cdr.duration_s,
             billed_s: cdr.billed_s,
             cost: cdr.cost.map(|cost| cost.to_string()),
@@ -134,7 +134,7 @@ impl CdrView {
             status: status.to_owned(),
             cause: word(cdr.cause),
             trunk: cdr.trunk.clone(),
-            node: node_name(state, cdr.node),
+            node: state.node_name(cdr.node),
             epoch: cdr.epoch.0,
             quality: cdr.quality.map(QualityView::of),
             tariff: cdr.charge.as_ref().map(|charge| TariffView::of(cdr, charge)),
@@ -149,11 +149,11 @@ impl TariffView {
             charge.turns.iter().filter(|turn| cdr.answer.is_some_and(|at| turn.at < at.plus_ms(paid_ms)));
         TariffView {
             rate_deck: charge.deck.clone(),
-            version: (charge.since.0 > 0).then(|| rfc3339(charge.since)),
+            version: (charge.since.0 > 0).then(|| charge.since.rfc3339()),
             prefix: charge.prefix.clone(),
             class: charge.class.to_string(),
             per_minute: charge.tariff.per_minute.to_string(),
-            later: later.map(|turn| (rfc3339(turn.at), turn.per_minute.to_string())).collect(),
+            later: later.map(|turn| (turn.at.rfc3339(), turn.per_minute.to_string())).collect(),
             connect: charge.tariff.connect.to_string(),
             minimum: charge.tariff.minimum.to_string(),
             increments: charge.tariff.increments.to_string(),
@@ -172,5 +172,13 @@ impl QualityView {
             caller_packets: quality.caller_packets,
             callee_packets: quality.callee_packets,
         }
+    }
+}
+
+/// The JSON name of a unit variant, such as `normal_clearing`.
+pub fn word(value: impl Serialize) -> String {
+    match serde_json::to_value(value) {
+        Ok(serde_json::Value::String(text)) => text,
+        Ok(_) | Err(_) => String::new(),
     }
 }

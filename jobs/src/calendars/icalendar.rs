@@ -14,13 +14,13 @@ use self::series::Series;
 use self::zone::OwnZones;
 
 /// From when to when.
-pub type Busy = (ClusterTime, ClusterTime);
+pub(super) type Busy = (ClusterTime, ClusterTime);
 
 /// Occurrences that are looked at for one person at most: they are counted from the first one, however long ago that was.
 const OCCURRENCES_MAX: usize = 2_000_000;
 
 /// When its owner is busy within this time; its events without a time zone are those of `zone`.
-pub fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
+pub(super) fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
     let zone: Tz = zone.parse().unwrap_or_default();
     let mut parser = Parser::new(text);
     let (mut busy, mut left) = (Vec::new(), OCCURRENCES_MAX);
@@ -42,7 +42,7 @@ pub fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
 }
 
 /// How the log hears until when somebody is busy by these, if that is news.
-pub fn told(
+pub(super) fn told(
     view: &State,
     (tenant, number): (TenantId, &str),
     busy: &[Busy],
@@ -68,7 +68,7 @@ fn until(busy: &[Busy], now: ClusterTime) -> Option<ClusterTime> {
 }
 
 /// Asks a server that speaks CalDAV for the events within this time.
-pub fn query((from, until): Busy) -> String {
+pub(super) fn query((from, until): Busy) -> String {
     let written = |at: ClusterTime| {
         let text = at.rfc3339().replace(['-', ':'], "");
         format!("{}Z", text.split('.').next().unwrap_or_default())
@@ -84,7 +84,7 @@ pub fn query((from, until): Busy) -> String {
 }
 
 /// The calendars in its answer, one after the other. `None`: it is none.
-pub fn in_answer(xml: &str) -> Option<String> {
+pub(super) fn in_answer(xml: &str) -> Option<String> {
     let (mut reader, mut found, mut is_data, mut is_answer) =
         (Reader::from_str(xml), String::new(), false, false);
     loop {

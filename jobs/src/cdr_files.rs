@@ -3,24 +3,21 @@
 //! `place` says how far a folder is. It follows the file that it speaks of, and what that has behind the place was written before a crash
 //! and is written anew: so each CDR stands in the files once.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context;
 use serde::{Deserialize, Serialize};
-use tandem_api::views::CdrView;
+use tandem_billing::cdr::CdrView;
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::Archive;
 use tandem_state::config::{CdrFeed, CdrFormat};
 use tandem_state::{State, TenantId};
 
-use super::feeds;
+use crate::cdr_feeds;
+use crate::runner::{Failure, Job};
 
-/// Between two looks for new ones.
-const LOOK: Duration = Duration::from_secs(1);
 /// That are written at once.
 const AT_ONCE: usize = 1_000;
 
@@ -35,47 +32,58 @@ struct Place {
     bytes: u64,
 }
 
-pub(super) async fn serve(cluster: Cluster, data: PathBuf) {
-    let mut failed: BTreeMap<String, String> = BTreeMap::new();
-    loop {
-        tokio::time::sleep(LOOK).await;
-        let view = cluster.view();
-        let feeds = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| feed.is_of_files());
-        for feed in feeds.cloned().collect::<Vec<_>>() {
-            let (archive, view, folder) =
-                (cluster.archive(), cluster.view(), data.join("cdrs").join(&feed.name));
-            let Some(first) = view.billing.feed_positions.get(&feed.name).copied() else { continue };
-            let name = feed.name.clone();
-            let written =
-                tokio::task::spawn_blocking(move || write_all(&archive, &view, &feed, &folder, first));
-            let why = match written.await {
-                Ok(Ok(())) => String::new(),
-                Ok(Err(error)) => format!("{error:#}"),
-                Err(error) => error.to_string(),
-            };
-            if !why.is_empty() && failed.get(&name) != Some(&why) {
-                tracing::warn!(feed = name, why, "CDRs wait for their files");
-            }
-            failed.insert(name, why);
+pub(crate) struct Files {
+    pub(crate) cluster: Cluster,
+    /// The node's data directory.
+    pub(crate) data: PathBuf,
+}
+
+impl Job for Files {
+    /// The feed's name.
+    type Key = String;
+    const NAME: &'static str = "cdr-files";
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const LEADER_ONLY: bool = false;
+
+    fn keys(&self) -> Vec<String> {
+        let view = self.cluster.view();
+        let written = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| feed.is_of_files());
+        written.map(|feed| feed.name.clone()).collect()
+    }
+
+    async fn run(&self, name: &String, _: u32) -> Result<(), String> {
+        let (archive, view, folder) =
+            (self.cluster.archive(), self.cluster.view(), self.data.join("cdrs").join(name));
+        let feed = view.find::<CdrFeed>(TenantId::PROVIDER, name).cloned();
+        let Some((feed, first)) = feed.zip(view.billing.feed_positions.get(name).copied()) else {
+            return Ok(());
+        };
+        let written = tokio::task::spawn_blocking(move || write_all(&archive, &view, &feed, &folder, first));
+        written.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+    }
+
+    fn log_failure(&self, feed: &String, failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            tracing::warn!(feed, why = failure.error, "CDRs wait for their files");
         }
-        let is_written = |name: &str| view.find(TenantId::PROVIDER, name).is_some_and(CdrFeed::is_of_files);
-        failed.retain(|name, why| !why.is_empty() && is_written(name));
-        let faults = failed.iter().map(|(name, why)| format!("{name}: {why}"));
-        cluster.warn("CDR files", faults, "look at `cdrs` in the data directory; no CDR is lost, they wait");
+    }
+
+    fn report(&self, failures: Vec<(&String, &Failure)>) {
+        let faults = failures.iter().map(|(name, failure)| format!("{name}: {}", failure.error));
+        self.cluster.warn("CDR files", faults, "check `cdrs` in the data directory; no CDR is lost");
     }
 }
 
-fn write_all(
-    archive: &Archive,
-    view: &State,
-    feed: &CdrFeed,
-    folder: &Path,
-    first: u64,
-) -> anyhow::Result<()> {
-    fs::create_dir_all(folder).with_context(|| folder.display().to_string())?;
+/// Puts the path in front of an error's text.
+fn at(path: &Path, error: impl std::fmt::Display) -> io::Error {
+    io::Error::other(format!("{}: {error}", path.display()))
+}
+
+fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, first: u64) -> io::Result<()> {
+    fs::create_dir_all(folder).map_err(|error| at(folder, error))?;
     let mut place = read(folder)?.unwrap_or(Place { next: first, file: String::new(), bytes: 0 });
     loop {
-        let cdrs = archive.cdrs_from(place.next, AT_ONCE)?;
+        let cdrs = archive.cdrs_from(place.next, AT_ONCE).map_err(io::Error::other)?;
         let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(view, cdr)).collect();
         let Some(first) = cdrs.first() else { return Ok(()) };
         // One that ended just before midnight may come after others of the next day.
@@ -84,7 +92,7 @@ fn write_all(
         let cdrs = cdrs.get(..same_day).unwrap_or_default().to_vec();
         let from = if file == place.file { place.bytes } else { 0 };
         let text = text(view, feed.format, cdrs, from == 0)?;
-        append(&folder.join(&file), from, text.as_bytes()).with_context(|| file.clone())?;
+        append(&folder.join(&file), from, text.as_bytes()).map_err(|error| at(Path::new(&file), error))?;
         let (next, bytes) = (place.next + same_day as u64, from + text.len() as u64);
         place = Place { next, file, bytes };
         write(folder, &place)?;
@@ -101,12 +109,12 @@ fn file_of(cdr: &CdrView, format: CdrFormat) -> String {
 }
 
 /// Behind others there is no line with the names of the columns.
-fn text(view: &State, format: CdrFormat, cdrs: Vec<CdrView>, is_first: bool) -> anyhow::Result<String> {
+fn text(view: &State, format: CdrFormat, cdrs: Vec<CdrView>, is_first: bool) -> io::Result<String> {
     if format == CdrFormat::Json {
         let lines = cdrs.iter().map(serde_json::to_string).collect::<Result<Vec<_>, _>>()?;
         return Ok(lines.join("\n") + "\n");
     }
-    let (_, text) = feeds::written(view, format, cdrs).map_err(anyhow::Error::msg)?;
+    let (_, text) = cdr_feeds::written(view, format, cdrs).map_err(io::Error::other)?;
     let rows = text.split_once('\n').map_or("", |(_, rows)| rows).to_owned();
     Ok(if is_first { text } else { rows })
 }
@@ -119,28 +127,32 @@ fn append(path: &Path, from: u64, bytes: &[u8]) -> io::Result<()> {
     file.sync_data()
 }
 
-fn read(folder: &Path) -> anyhow::Result<Option<Place>> {
+fn read(folder: &Path) -> io::Result<Option<Place>> {
     let path = folder.join("place");
     match fs::read(&path) {
-        Ok(bytes) => Ok(Some(serde_json::from_slice(&bytes).with_context(|| path.display().to_string())?)),
+        Ok(bytes) => Ok(Some(serde_json::from_slice(&bytes).map_err(|error| at(&path, error))?)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error).with_context(|| path.display().to_string()),
+        Err(error) => Err(at(&path, error)),
     }
 }
 
-fn write(folder: &Path, place: &Place) -> anyhow::Result<()> {
+fn write(folder: &Path, place: &Place) -> io::Result<()> {
     let (new, path) = (folder.join("place.new"), folder.join("place"));
     let mut file = File::create(&new)?;
     file.write_all(&serde_json::to_vec(place)?)?;
     file.sync_data()?;
     fs::rename(new, path)?;
-    Ok(File::open(folder)?.sync_all()?)
+    File::open(folder)?.sync_all()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::classic::tests::cdr;
+
+    fn cdr() -> CdrView {
+        let time = "2014-09-21T12:16:22.000Z".to_owned();
+        CdrView { id: "0-1".into(), start: time.clone(), end: time, ..CdrView::default() }
+    }
 
     #[test]
     fn what_was_written_before_a_crash_is_written_once() {

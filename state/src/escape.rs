@@ -2,12 +2,12 @@
 //! line of its own, move a terminal's cursor, or turn the order in which the rest is read (CWE-117, CWE-150).
 
 /// Control characters, and those that turn the direction of reading, as JSON escapes them: `\n`, `\u001b`.
-pub(crate) fn plain(text: &str) -> String {
+pub fn plain(text: &str) -> String {
     escaped(text, &[])
 }
 
 /// The same for text of several lines, whose own line ends stay.
-pub(crate) fn plain_lines(text: &str) -> String {
+pub fn plain_lines(text: &str) -> String {
     escaped(text, &['\n'])
 }
 

@@ -1,0 +1,84 @@
+//! CDRs as CSV (RFC 4180).
+
+use serde_json::Value;
+use tandem_state::escape::plain;
+
+use super::CdrView;
+
+/// One line a CDR, columns as in JSON with the members of `quality` behind.
+pub fn layout(cdrs: &[CdrView]) -> serde_json::Result<String> {
+    const QUALITY: [&str; 6] =
+        ["mos_x100", "loss_ppm", "jitter_us", "longest_gap_ms", "caller_packets", "callee_packets"];
+    const COLUMNS: [&str; 22] = [
+        "id",
+        "interaction",
+        "call",
+        "attempt",
+        "tenant",
+        "direction",
+        "from",
+        "from_name",
+        "to",
+        "to_name",
+        "start",
+        "answer",
+        "end",
+        "duration_s",
+        "billed_s",
+        "cost",
+        "currency",
+        "status",
+        "cause",
+        "trunk",
+        "node",
+        "epoch",
+    ];
+    let mut text = [&COLUMNS[..], &QUALITY[..]].concat().join(",") + "\r\n";
+    for cdr in cdrs {
+        let cdr = serde_json::to_value(cdr)?;
+        let outer = COLUMNS.iter().map(|name| cdr.get(name));
+        let inner = QUALITY.iter().map(|name| cdr.get("quality").and_then(|quality| quality.get(name)));
+        let fields: Vec<String> = outer.chain(inner).map(field).collect();
+        text += &(fields.join(",") + "\r\n");
+    }
+    Ok(text)
+}
+
+/// A value as a CSV field (RFC 4180), always on one line; a text that a spreadsheet would take for a formula is disarmed.
+fn field(value: Option<&Value>) -> String {
+    let text = match value {
+        None | Some(Value::Null) => String::new(),
+        Some(Value::String(text)) => plain(text),
+        Some(other) => other.to_string(),
+    };
+    let number = text
+        .strip_prefix(['+', '-'])
+        .is_some_and(|rest| rest.bytes().all(|b| b.is_ascii_digit() || b == b'.'));
+    let text = if text.starts_with(['=', '+', '-', '@']) && !number { format!("'{text}") } else { text };
+    if text.contains(['"', ',']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cdr::classic;
+
+    #[test]
+    fn fields_are_quoted_and_formulas_disarmed() {
+        let of = |text: &str| field(Some(&text.into()));
+        assert_eq!(of("Doe, \"John\""), "\"Doe, \"\"John\"\"\"");
+        assert_eq!(of("=cmd()"), "'=cmd()");
+        assert_eq!(of("0\r\nforged,row"), "\"0\\r\\nforged,row\"");
+        assert_eq!(of("+442075866660"), "+442075866660");
+        assert_eq!(field(None), "");
+    }
+
+    #[test]
+    fn csv_has_a_column_for_every_member() {
+        let text = layout(&[classic::tests::cdr()]).unwrap();
+        let mut lines = text.lines();
+        let (head, row) = (lines.next().unwrap(), lines.next().unwrap());
+        assert_eq!(head.split(',').count(), row.split(',').count());
+        assert!(row.contains(",101,John Doe,102,,2014-09-21T12:16:22.000Z,"), "{row}");
+    }
+}

@@ -1,0 +1,288 @@
+//! Invoices: what stands on them, and how they look on paper.
+//!
+//! A [`Document`] is kept as JSON; with its number it always gives the same PDF.
+
+mod pdf;
+
+use std::collections::BTreeMap;
+
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan};
+use serde::{Deserialize, Serialize};
+use tandem_state::billing::money::Money;
+use tandem_state::config::{Billing, Issuer};
+use tandem_state::{Cdr, ClusterTime, EntryKind, LedgerEntry, Month, NumberClass, State, TenantId};
+
+/// What stands on an invoice, but for its number.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Document {
+    /// The tenant's name in the configuration.
+    pub tenant: String,
+    /// Who writes it, line by line.
+    pub issuer: Vec<String>,
+    /// What stands at its foot.
+    pub foot: String,
+    /// Whom it is for, line by line.
+    pub address: Vec<String>,
+    /// ISO 4217.
+    pub currency: String,
+    /// The day on which it was written.
+    #[serde(default)]
+    pub issued: String,
+    /// The first day of the month, such as `2026-12-01`.
+    pub from: String,
+    /// And the last.
+    pub until: String,
+    /// Calls, by the kind of number.
+    pub usage: Vec<Usage>,
+    /// What calls cost more, or less, since they were rated anew in this month.
+    #[serde(default, skip_serializing_if = "is_nothing")]
+    pub rated_anew: Money,
+    /// What the provider gave back in this month; below zero.
+    #[serde(default, skip_serializing_if = "is_nothing")]
+    pub refunds: Money,
+    /// What is paid by the month.
+    pub plans: Vec<Had>,
+    /// All of it.
+    pub total: Money,
+    /// In percent.
+    pub tax_percent: Money,
+    /// So much of the total is tax.
+    pub tax: Money,
+}
+
+/// Calls to one kind of numbers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Usage {
+    /// Which.
+    pub class: NumberClass,
+    /// That were answered.
+    pub calls: u64,
+    /// Their talk.
+    pub seconds: u64,
+    /// What they cost.
+    pub cost: Money,
+}
+
+/// A plan that a tenant had.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Had {
+    /// Which.
+    pub plan: String,
+    /// The first day of it in this month.
+    pub from: String,
+    /// And the last.
+    pub until: String,
+    /// What it cost.
+    pub cost: Money,
+}
+
+/// The calls of a month, added up one by one.
+#[derive(Debug, Clone, Default)]
+pub struct Calls {
+    by_class: BTreeMap<NumberClass, (u64, u64, i64)>,
+    /// What earlier calls cost more since they were rated anew.
+    rated_anew: i64,
+    /// Below zero.
+    refunds: i64,
+}
+
+impl Calls {
+    /// One more, at the price of this tenant: whose it is, or who resells it. What costs nothing and used no free minutes stands on no
+    /// invoice.
+    pub fn add(&mut self, cdr: &Cdr, of: TenantId) {
+        let own = cdr.charge.as_ref().filter(|_| cdr.tenant == of).map(|charge| (cdr.cost, charge));
+        let resold = || cdr.charge.as_ref()?.levels().find(|level| level.by == of);
+        let found = own.or_else(|| resold().map(|level| (level.cost, &level.charge)));
+        let Some((Some(cost), charge)) = found else { return };
+        let (calls, seconds, sum) = self.by_class.entry(charge.class).or_default();
+        *calls += 1;
+        *seconds += u64::from(cdr.billed_s);
+        *sum = sum.saturating_add(cost.0);
+    }
+
+    /// Counts an entry of the ledger that changes what was charged: a refund, or a call that was rated anew.
+    pub fn correct(&mut self, LedgerEntry { entry, .. }: &LedgerEntry) {
+        let sum = match entry.kind {
+            EntryKind::Call if !entry.reason.is_empty() => &mut self.rated_anew,
+            EntryKind::Refund => &mut self.refunds,
+            EntryKind::Call
+            | EntryKind::Opening
+            | EntryKind::TopUp
+            | EntryKind::Adjustment
+            | EntryKind::Invoice => return,
+        };
+        *sum = sum.saturating_sub(entry.amount.0);
+    }
+
+    /// What all of them cost.
+    pub fn cost(&self) -> Money {
+        let corrections = self.rated_anew.saturating_add(self.refunds);
+        Money(self.by_class.values().fold(corrections, |sum, (_, _, cost)| sum.saturating_add(*cost)))
+    }
+}
+
+impl Document {
+    /// The invoice of a month; `None`: there is nothing to pay, or the tenant wants none.
+    pub fn of(state: &State, tenant: TenantId, month: &Month, calls: &Calls) -> Option<Document> {
+        let config = state.tenant(tenant)?;
+        let Billing { issuer, address, tax_percent, .. } = config.account.as_ref()?.invoices.as_ref()?;
+        let issuer = state.find::<Issuer>(TenantId::PROVIDER, issuer)?;
+        let total = Money(calls.cost().0.checked_add(month.cost().0)?);
+        if calls.by_class.is_empty() && calls.rated_anew == 0 && calls.refunds == 0 && total == Money(0) {
+            return None;
+        }
+        let zone = TimeZone::get(&config.timezone).unwrap_or(TimeZone::UTC);
+        let (first, last) = (|at| day(&zone, at, false), |at| day(&zone, at, true));
+        let usage = |(class, (calls, seconds, cost)): (&NumberClass, &(u64, u64, i64))| Usage {
+            class: *class,
+            calls: *calls,
+            seconds: *seconds,
+            cost: Money(*cost),
+        };
+        let had = month.subscriptions.iter().map(|one| Had {
+            plan: one.plan.clone(),
+            from: first(one.since.max(month.from)),
+            until: last(one.until.unwrap_or(month.until).min(month.until)),
+            cost: month.cost_of(one),
+        });
+        Some(Document {
+            tenant: config.name.clone(),
+            issuer: issuer.address.clone(),
+            foot: issuer.foot.clone(),
+            address: if address.is_empty() { vec![config.name.clone()] } else { address.clone() },
+            currency: config.currency.clone(),
+            issued: first(state.time),
+            from: first(month.from),
+            until: last(month.until),
+            usage: calls.by_class.iter().map(usage).collect(),
+            rated_anew: Money(calls.rated_anew),
+            refunds: Money(calls.refunds),
+            plans: had.collect(),
+            total,
+            tax_percent: *tax_percent,
+            tax: contained(total, *tax_percent),
+        })
+    }
+
+    /// The lines that stand behind calls and plans, each with its name.
+    pub fn corrections(&self) -> impl Iterator<Item = (&'static str, Money)> {
+        let all = [("Earlier calls, rated anew", self.rated_anew), ("Refunds", self.refunds)];
+        all.into_iter().filter(|(_, amount)| !is_nothing(amount))
+    }
+
+    /// The total without its tax.
+    pub fn net(&self) -> Money {
+        Money(self.total.0.saturating_sub(self.tax.0))
+    }
+
+    /// As it is kept.
+    pub fn bytes(&self) -> Vec<u8> {
+        serde_json::to_vec_pretty(self).unwrap_or_default()
+    }
+
+    /// Of what is kept.
+    pub fn read(bytes: &[u8]) -> Option<Document> {
+        serde_json::from_slice(bytes).ok()
+    }
+
+    /// As it is printed. `None` never happens, but for a fault in a library.
+    pub fn pdf(&self, number: &str) -> Option<Vec<u8>> {
+        pdf::print(self, number)
+    }
+}
+
+fn is_nothing(amount: &Money) -> bool {
+    *amount == Money(0)
+}
+
+/// The day of a moment, or the one that ended just before it.
+fn day(zone: &TimeZone, at: ClusterTime, is_end: bool) -> String {
+    let ms = i64::try_from(at.0).unwrap_or(i64::MAX);
+    let at = Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX);
+    let at = if is_end { at.checked_sub(1.millisecond()).unwrap_or(at) } else { at };
+    zone.to_datetime(at).date().to_string()
+}
+
+/// The tax in a price that contains it, to the nearest 1/1,000,000.
+fn contained(total: Money, percent: Money) -> Money {
+    let (percent, whole) = (i128::from(percent.0), 100_000_000 + i128::from(percent.0));
+    let tax = (i128::from(total.0) * percent * 2 + whole).div_euclid(2 * whole);
+    Money(i64::try_from(tax).unwrap_or(0))
+}
+
+/// A call belongs to the month in which it begins: those that go on are waited for.
+pub fn is_complete(view: &State, tenant: TenantId, month: &Month) -> bool {
+    let all = billed_tenants(view, tenant);
+    let uses = all.iter().any(|one| view.tenants.usage.get(one).is_some_and(|usage| usage.calls > 0));
+    !uses || !view.calls.active.values().any(|call| all.contains(&call.tenant) && call.start < month.until)
+}
+
+/// Whose calls a tenant pays: its own, and those of the tenants whom it resells to.
+pub fn billed_tenants(view: &State, tenant: TenantId) -> Vec<TenantId> {
+    let name = view.tenant(tenant).map_or("", |config| config.name.as_str());
+    std::iter::once(tenant).chain(view.sold_by(name).map(|(id, _)| id)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn document(plans: usize) -> Document {
+        let had = |nth: usize| Had {
+            plan: format!("plan-{nth}"),
+            from: "2026-12-01".into(),
+            until: "2026-12-31".into(),
+            cost: Money(10_000_000),
+        };
+        let total = Money(12_345_678 + 10_000_000 * i64::try_from(plans).unwrap());
+        Document {
+            tenant: "acme".into(),
+            issuer: vec!["Tandem Ltd.".into(), "1 Exchange Street".into(), "London".into()],
+            foot: "VAT GB 123 4567 89".into(),
+            address: vec!["Acme Müller & Søn".into(), "2 Main Street".into()],
+            currency: "GBP".into(),
+            issued: "2027-01-01".into(),
+            from: "2026-12-01".into(),
+            until: "2026-12-31".into(),
+            usage: vec![Usage {
+                class: NumberClass::Mobile,
+                calls: 7,
+                seconds: 3_725,
+                cost: Money(12_345_678),
+            }],
+            rated_anew: Money(0),
+            refunds: Money(0),
+            plans: (0..plans).map(had).collect(),
+            total,
+            tax_percent: Money(20_000_000),
+            tax: contained(total, Money(20_000_000)),
+        }
+    }
+
+    #[test]
+    fn the_tax_is_a_part_of_the_price() {
+        let tax = |total: &str, percent: &str| {
+            contained(total.parse().unwrap(), percent.parse().unwrap()).to_string()
+        };
+        assert_eq!([tax("12.00", "20"), tax("1.00", "7.7"), tax("5.00", "0")], ["2.00", "0.071495", "0.00"]);
+    }
+
+    #[test]
+    fn the_same_document_gives_the_same_bytes_and_comes_back_from_them() {
+        let document = document(2);
+        assert_eq!(Document::read(&document.bytes()).as_ref(), Some(&document));
+        let first = document.pdf("00000017").unwrap();
+        assert!(first.starts_with(b"%PDF-") && first == document.pdf("00000017").unwrap());
+        assert_ne!(first, document.pdf("00000018").unwrap());
+    }
+
+    #[test]
+    fn a_long_one_has_more_pages() {
+        let pages = |plans| {
+            let pdf = document(plans).pdf("1").unwrap();
+            pdf.windows(11).filter(|bytes| *bytes == b"/Type/Page/").count()
+        };
+        assert_eq!([pages(1), pages(70)], [1, 3]);
+    }
+}

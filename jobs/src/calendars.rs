@@ -1,0 +1,174 @@
+//! Do not disturb by calendar: the leader fetches extensions' calendars, and commits who is busy until when.
+
+mod icalendar;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+use tandem_cluster::Cluster;
+use tandem_state::config::Calendar;
+use tandem_state::{ClusterTime, Command, State, TenantId};
+use tandem_transport::http::{Web, WebError};
+
+use self::icalendar::Busy;
+use crate::runner::{Failure, Job};
+
+/// The time for one request.
+const WITHIN: Duration = Duration::from_secs(20);
+/// The most fetches of one tenant at once, so that its silent servers delay no other tenant.
+const AT_ONCE_OF_TENANT: usize = 5;
+/// Events are read this far ahead, and count while the server is down.
+const AHEAD_MS: u64 = 24 * 3_600_000;
+
+/// An extension and the source of its calendar. A changed source is a new key, which is fetched at once.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Source {
+    tenant: TenantId,
+    number: String,
+    url: String,
+    auth: Option<(String, String)>,
+}
+
+impl Source {
+    fn of(tenant: TenantId, number: &str, calendar: &Calendar) -> Source {
+        let auth = calendar.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
+        Source { tenant, number: number.to_owned(), url: calendar.url.clone(), auth }
+    }
+
+    fn is_configured(&self, view: &State) -> bool {
+        let calendar = view.extension(self.tenant, &self.number).and_then(|one| one.calendar.as_deref());
+        calendar.is_some_and(|calendar| Source::of(self.tenant, &self.number, calendar) == *self)
+    }
+}
+
+/// What the two jobs share.
+pub(crate) struct Calendars {
+    cluster: Cluster,
+    web: OnceLock<Web>,
+    /// The busy times of the last successful fetch.
+    busy: Mutex<BTreeMap<Source, Vec<Busy>>>,
+}
+
+impl Calendars {
+    pub(crate) fn new(cluster: Cluster) -> Arc<Calendars> {
+        Arc::new(Calendars { cluster, web: OnceLock::new(), busy: Mutex::default() })
+    }
+
+    fn web(&self) -> Result<&Web, WebError> {
+        if let Some(web) = self.web.get() {
+            return Ok(web);
+        }
+        let cluster = self.cluster.clone();
+        let web = Web::new(Arc::new(move |address| cluster.view().allows_inner_address(address)))?;
+        Ok(self.web.get_or_init(|| web))
+    }
+
+    fn busy(&self) -> MutexGuard<'_, BTreeMap<Source, Vec<Busy>>> {
+        self.busy.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The command that updates an extension's busy status, if that has changed.
+    fn update(&self, source: &Source) -> Option<Command> {
+        let view = self.cluster.view();
+        let busy = self.busy().get(source).filter(|_| source.is_configured(&view))?.clone();
+        icalendar::told(&view, (source.tenant, &source.number), &busy, self.cluster.now())
+    }
+}
+
+/// Fetches each calendar every five minutes.
+pub(crate) struct Fetch(pub(crate) Arc<Calendars>);
+
+impl Job for Fetch {
+    type Key = Source;
+    const NAME: &'static str = "calendars";
+    const INTERVAL: Duration = Duration::from_secs(5);
+    const PAUSE: Duration = Duration::from_secs(300);
+    const RETRY: Duration = Duration::from_secs(30);
+    const RETRY_MAX: Duration = Self::PAUSE;
+    const CONCURRENCY: usize = 50;
+
+    fn keys(&self) -> Vec<Source> {
+        let view = self.0.cluster.view();
+        let extensions = view.config.extensions.iter();
+        extensions
+            .filter_map(|((tenant, number), one)| Some(Source::of(*tenant, number, one.calendar.as_deref()?)))
+            .collect()
+    }
+
+    fn may_start<'a>(source: &Source, running: impl Iterator<Item = &'a Source>) -> bool {
+        running.filter(|other| other.tenant == source.tenant).count() < AT_ONCE_OF_TENANT
+    }
+
+    async fn run(&self, source: &Source, _: u32) -> Result<(), String> {
+        let (calendars, now) = (&self.0, self.0.cluster.now());
+        let zone = calendars.cluster.view().tenant(source.tenant).map(|tenant| tenant.timezone.clone());
+        let Some(zone) = zone else { return Ok(()) };
+        // If this fetch fails, earlier busy times stay in force. Without any, the extension is not busy.
+        let text = async { fetch(calendars.web()?, source, now).await }.await;
+        calendars.busy().entry(source.clone()).or_default();
+        let text = text.map_err(|error| error.to_string())?;
+        let parsed =
+            tokio::task::spawn_blocking(move || icalendar::busy(&text, &zone, (now, now.plus_ms(AHEAD_MS))));
+        let busy = parsed.await.map_err(|error| error.to_string())?;
+        calendars.busy().insert(source.clone(), busy);
+        if let Some(command) = calendars.update(source).filter(|_| calendars.cluster.is_leader()) {
+            // `Status` repeats an update that fails.
+            let _ = crate::propose(&calendars.cluster, command).await;
+        }
+        Ok(())
+    }
+
+    fn log_failure(&self, source: &Source, failure: &Failure, _: bool) {
+        metrics::counter!("tandem_calendars_failed_total").increment(1);
+        tracing::warn!(tenant = %source.tenant, number = source.number, error = failure.error, "cannot read a calendar");
+    }
+}
+
+/// Updates the busy status of extensions as their events begin and end.
+pub(crate) struct Status(pub(crate) Arc<Calendars>);
+
+impl Job for Status {
+    type Key = Source;
+    const NAME: &'static str = "calendar-status";
+    const INTERVAL: Duration = Duration::from_secs(5);
+    const CONCURRENCY: usize = 8;
+
+    fn keys(&self) -> Vec<Source> {
+        let view = self.0.cluster.view();
+        self.0.busy().retain(|source, _| source.is_configured(&view));
+        let sources: Vec<Source> = self.0.busy().keys().cloned().collect();
+        sources.into_iter().filter(|source| self.0.update(source).is_some()).collect()
+    }
+
+    async fn run(&self, source: &Source, _: u32) -> Result<(), String> {
+        let Some(command) = self.0.update(source) else { return Ok(()) };
+        crate::commit(&self.0.cluster, command).await
+    }
+
+    fn log_failure(&self, source: &Source, failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            let (tenant, number) = (source.tenant, &source.number);
+            tracing::warn!(%tenant, number, error = failure.error, "cannot update the busy status from a calendar");
+        }
+    }
+
+    /// The cache would be stale when this node leads again.
+    fn stand_by(&self) {
+        self.0.busy().clear();
+    }
+}
+
+/// A file says all; what speaks CalDAV and has no file is asked for what is to come.
+async fn fetch(web: &Web, of: &Source, now: ClusterTime) -> Result<String, WebError> {
+    let auth = of.auth.as_ref().map(|(user, password)| (user.as_str(), password.as_str()));
+    let file = web.calendar(&of.url, auth, None, WITHIN).await;
+    match file {
+        Ok(text) if text.contains("BEGIN:VCALENDAR") => return Ok(text),
+        Ok(_) | Err(WebError::Status(404..=405 | 501)) => {}
+        Err(error) => return Err(error),
+    }
+    let query = icalendar::query((now, now.plus_ms(AHEAD_MS)));
+    let found = web.calendar(&of.url, auth, Some(query), WITHIN).await?;
+    icalendar::in_answer(&found).ok_or(WebError::Answer)
+}

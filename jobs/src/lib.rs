@@ -1,0 +1,81 @@
+//! Background jobs of the back office: invoicing, billing periods, mail, calendars and CDR feeds.
+//!
+//! A job says which tasks are due and how to run one. The [`runner`] owns everything else: leadership, the interval,
+//! concurrency, back-off and the metric. The binary runs each [`Service`] under its supervisor, which restarts it after
+//! a panic. Start reading at [`runner::Job`].
+//!
+//! This crate never knows SIP, calls or actors.
+
+mod calendars;
+mod cdr_feeds;
+mod cdr_files;
+mod invoices;
+mod mail;
+mod periods;
+pub mod runner;
+
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use tandem_cluster::Cluster;
+use tandem_state::{Command, Outcome, Principal};
+
+use crate::runner::Job;
+
+type Work = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// A job with its runner, for a supervisor.
+pub struct Service {
+    /// The `service` label in metrics.
+    pub name: &'static str,
+    /// Starts the job from the beginning. The future never ends.
+    pub start: Box<dyn Fn() -> Work + Send + Sync>,
+}
+
+impl Service {
+    fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
+        let (cluster, job) = (cluster.clone(), Arc::new(job));
+        let start = move || -> Work {
+            let cluster = cluster.clone();
+            Box::pin(runner::run(Arc::clone(&job), move || cluster.is_leader()))
+        };
+        Service { name: J::NAME, start: Box::new(start) }
+    }
+}
+
+/// The jobs of a full node.
+pub fn back_office(cluster: &Cluster) -> Vec<Service> {
+    let calendars = calendars::Calendars::new(cluster.clone());
+    vec![
+        Service::of(cluster, mail::Outbox::new(cluster.clone())),
+        Service::of(cluster, invoices::Invoicing(cluster.clone())),
+        Service::of(cluster, periods::Periods(cluster.clone())),
+        Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
+        Service::of(cluster, calendars::Status(calendars)),
+    ]
+}
+
+/// The jobs that a witness runs too. `data` is the node's data directory.
+pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
+    vec![
+        Service::of(cluster, cdr_feeds::Feeds::new(cluster.clone())),
+        Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
+    ]
+}
+
+/// Commits a command in this node's name. After an error the command may or may not have been applied.
+async fn propose(cluster: &Cluster, command: Command) -> Result<Outcome, String> {
+    match cluster.propose(Principal::Node(cluster.node_id()), None, command).await {
+        Ok(committed) => Ok(committed.outcome),
+        Err(error) => {
+            metrics::counter!("tandem_proposals_unknown_total").increment(1);
+            Err(format!("the cluster did not confirm the change: {error}"))
+        }
+    }
+}
+
+/// Like [`propose`], and a refusal is an error too.
+async fn commit(cluster: &Cluster, command: Command) -> Result<(), String> {
+    propose(cluster, command).await?.map(drop).map_err(|refusal| refusal.to_string())
+}

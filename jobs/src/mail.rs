@@ -1,0 +1,199 @@
+//! Sends e-mail: voicemail, faxes and invoices. The outbox is in the replicated state, so it outlives every node.
+
+mod voicemail;
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use tandem_billing::invoice::Document;
+use tandem_cluster::Cluster;
+use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, Message};
+use tandem_state::{Command, State, TenantId};
+use tandem_transport::smtp::{self, Letter, MailError, Relay};
+
+use crate::runner::{Failure, Job};
+
+/// The time for a mail's first SMTP exchange. Each retry gets twice as much, so a slow server accepts it in the end.
+const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT_MAX: Duration = Duration::from_secs(160);
+/// A relay that timed out is tried last for this long.
+const DEMOTED: Duration = Duration::from_secs(300);
+
+/// A mail's tenant and id.
+type Row = (TenantId, String);
+
+pub(crate) struct Outbox {
+    cluster: Cluster,
+    silent: SilentRelays,
+}
+
+impl Outbox {
+    pub(crate) fn new(cluster: Cluster) -> Outbox {
+        Outbox { cluster, silent: SilentRelays::default() }
+    }
+}
+
+impl Job for Outbox {
+    type Key = Row;
+    const NAME: &'static str = "mail";
+    const INTERVAL: Duration = Duration::from_secs(1);
+    /// A mail whose attachment is gone stays in the state, and must not be started in every round.
+    const PAUSE: Duration = Duration::from_secs(5);
+    const RETRY: Duration = Duration::from_secs(5);
+    const RETRY_MAX: Duration = Duration::from_secs(1_800);
+    const CONCURRENCY: usize = 8;
+
+    fn keys(&self) -> Vec<Row> {
+        self.cluster.view().config.mails.keys().cloned().collect()
+    }
+
+    async fn run(&self, row: &Row, failures: u32) -> Result<(), String> {
+        let timeout = TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX);
+        send(&self.cluster, row, &self.silent, timeout).await
+    }
+
+    fn log_failure(&self, (tenant, id): &Row, failure: &Failure, _: bool) {
+        metrics::counter!("tandem_mails_refused_total").increment(1);
+        let retry_s = failure.wait.as_secs();
+        tracing::warn!(%tenant, message = id, why = failure.error, retry_s, "an e-mail waits");
+    }
+
+    fn report(&self, failures: Vec<(&Row, &Failure)>) {
+        let next = failures.iter().map(|(_, failure)| failure).min_by_key(|failure| failure.wait);
+        let waiting =
+            next.map(|failure| format!("{} waiting for a retry: {}", failures.len(), failure.error));
+        let silent =
+            self.silent.names().into_iter().map(|relay| format!("relay {relay} timed out and is tried last"));
+        let advice = "check the relays under `mail_relays`; no mail is lost";
+        self.cluster.warn("e-mail", waiting.into_iter().chain(silent), advice);
+    }
+}
+
+/// When each relay last timed out.
+#[derive(Default)]
+struct SilentRelays(Mutex<HashMap<String, Instant>>);
+
+impl SilentRelays {
+    fn add(&self, relay: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(relay.to_owned(), Instant::now());
+    }
+
+    fn names(&self) -> Vec<String> {
+        let mut relays = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        relays.retain(|_, since| since.elapsed() < DEMOTED);
+        relays.keys().cloned().collect()
+    }
+}
+
+/// Submits a mail to the first relay that accepts it, and removes it from the state. If that removal fails, the mail is
+/// sent again with the same `Message-ID`.
+async fn send(
+    cluster: &Cluster,
+    (tenant, id): &Row,
+    silent: &SilentRelays,
+    timeout: Duration,
+) -> Result<(), String> {
+    let view = cluster.view();
+    let Some(due) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
+    let invoice = due.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
+    let message = view.find::<Message>(*tenant, id);
+    let Some(file) = invoice.map(|invoice| invoice.document).or(message.map(|message| message.sound)) else {
+        return Ok(());
+    };
+    let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
+    let bytes = bytes.ok_or("its file is at no node that can be reached")?;
+    let written = |relay: &MailRelay| match (invoice, message) {
+        (Some(invoice), _) => letter_with_invoice(&view, *tenant, invoice, relay, due, &bytes),
+        (None, message) => letter(&view, *tenant, message?, relay, due, &bytes),
+    };
+    let mut why = "there is no mail relay: name one under `mail_relays`".to_owned();
+    let (mut relays, demoted) =
+        (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), silent.names());
+    relays.sort_by_key(|relay| demoted.contains(&relay.name));
+    for relay in relays {
+        let Some((server, letter)) = server_of(relay).zip(written(relay)) else { continue };
+        match smtp::send(&server, letter, timeout).await {
+            Ok(()) => {
+                metrics::counter!("tandem_mails_sent_total").increment(1);
+                tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
+                return forget(cluster, &view, *tenant, id).await;
+            }
+            Err(error) => {
+                if matches!(error, MailError::TimedOut(_)) {
+                    tracing::warn!(relay = relay.name, %error, "a mail relay is silent: the others are tried first");
+                    silent.add(&relay.name);
+                }
+                why = format!("{}: {error}", relay.name);
+            }
+        }
+    }
+    Err(why)
+}
+
+fn server_of(relay: &MailRelay) -> Option<Relay> {
+    let (tls, host, port) = relay.place()?;
+    let tls = match tls {
+        MailTls::None => smtp::MailTls::None,
+        MailTls::Later => smtp::MailTls::Later,
+        MailTls::AtOnce => smtp::MailTls::AtOnce,
+    };
+    let login = relay.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
+    Some(Relay { host: host.to_owned(), port, tls, login })
+}
+
+fn letter(
+    view: &State,
+    tenant: TenantId,
+    message: &Message,
+    relay: &MailRelay,
+    due: &Mail,
+    sound: &[u8],
+) -> Option<Letter> {
+    let words = voicemail::words(view, tenant, message)?;
+    Some(Letter {
+        id: words.id,
+        from: relay.from.clone(),
+        from_name: words.sender,
+        to: due.to.clone(),
+        subject: words.subject,
+        text: words.text,
+        file: (words.file, message.media_type(), sound.to_vec()),
+    })
+}
+
+fn letter_with_invoice(
+    view: &State,
+    tenant: TenantId,
+    invoice: &Invoice,
+    relay: &MailRelay,
+    due: &Mail,
+    document: &[u8],
+) -> Option<Letter> {
+    let (number, domain) = (&invoice.number, &view.tenant(tenant)?.domain);
+    let document = Document::read(document)?;
+    let text = format!(
+        "Invoice {number} for {} to {} is attached: {} {}.\n",
+        document.from, document.until, document.currency, document.total
+    );
+    let pdf = document.pdf(number)?;
+    Some(Letter {
+        id: format!("<invoice-{number}@{domain}>"),
+        from: relay.from.clone(),
+        from_name: document.issuer.first().cloned().unwrap_or_default(),
+        to: due.to.clone(),
+        subject: format!("Invoice {number}"),
+        text,
+        file: (format!("invoice-{number}.pdf"), "application/pdf", pdf),
+    })
+}
+
+async fn forget(cluster: &Cluster, view: &State, tenant: TenantId, id: &str) -> Result<(), String> {
+    let Some(tenant) = view.tenant(tenant) else { return Ok(()) };
+    let changes = vec![ConfigChange::remove::<Mail>(tenant.name.clone(), id)];
+    // A refusal means that the mail was deleted together with its voicemail.
+    crate::propose(cluster, Command::Configure { changes })
+        .await
+        .map(drop)
+        .map_err(|why| format!("the e-mail was sent, but {why}"))
+}

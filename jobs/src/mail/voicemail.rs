@@ -1,0 +1,62 @@
+//! The text of the e-mail for a voicemail or a fax.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use tandem_state::config::Message;
+use tandem_state::{State, TenantId};
+
+/// What an e-mail with a message says of it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Words {
+    /// `Message-ID`: the same whenever it is sent again.
+    pub(super) id: String,
+    /// Who seems to send it.
+    pub(super) sender: String,
+    /// What it is about.
+    pub(super) subject: String,
+    /// Who called, and when by the tenant's clock.
+    pub(super) text: String,
+    /// What the file with the sound is called.
+    pub(super) file: String,
+}
+
+/// The words for a message; `None`: its tenant is gone.
+pub(super) fn words(state: &State, tenant: TenantId, message: &Message) -> Option<Words> {
+    let tenant = state.tenant(tenant)?;
+    let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
+    let at = i64::try_from(message.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let at = at.unwrap_or_default().to_zoned(zone);
+    let caller = match (message.name.as_str(), message.from.as_str()) {
+        ("", "") => "an unknown caller".to_owned(),
+        ("", number) => number.to_owned(),
+        (name, number) => format!("{name} ({number})"),
+    };
+    if message.pages > 0 {
+        let (pages, when) = (message.pages, at.strftime("%A, %-d %B %Y, %H:%M"));
+        let all = if pages == 1 { "1 page".to_owned() } else { format!("{pages} pages") };
+        let all = if message.gaps > 0 { format!("{all}, then it broke off") } else { all };
+        return Some(Words {
+            id: format!("<{}@{}>", message.id, tenant.domain),
+            sender: "Fax".to_owned(),
+            subject: format!("Fax from {caller} ({all})"),
+            text: format!(
+                "{caller} sent a fax to {} on {when}.\nIt has {all}, and is attached.\n",
+                message.extension
+            ),
+            file: format!("fax-{}.pdf", at.strftime("%Y-%m-%d-%H%M")),
+        });
+    }
+    let (minutes, seconds) = (message.seconds / 60, message.seconds % 60);
+    let gap = if message.gaps > 0 { "\nA second of it may be missing.\n" } else { "" };
+    Some(Words {
+        id: format!("<{}@{}>", message.id, tenant.domain),
+        sender: "Voicemail".to_owned(),
+        subject: format!("Message from {caller} ({minutes}:{seconds:02})"),
+        text: format!(
+            "{caller} left a message for {} on {}.\nIt is {minutes}:{seconds:02} long, and attached. By telephone: *97.\n{gap}",
+            message.extension,
+            at.strftime("%A, %-d %B %Y, %H:%M"),
+        ),
+        file: format!("message-{}.wav", at.strftime("%Y-%m-%d-%H%M")),
+    })
+}
