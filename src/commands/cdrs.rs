@@ -13,7 +13,7 @@ use tandem_billing::cdr::{CdrView, classic, csv};
 use crate::cli::{CdrsArgs, Format, Layout};
 use crate::client::{Client, segment};
 use crate::failure::usage;
-use crate::output::{plain, print, show, table};
+use crate::output::{print, show, table};
 
 pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> {
     let (since, until) =

@@ -168,7 +168,7 @@ pub struct Call {
     transfer: Option<features::transfer::Transfer>,
     credit: charging::Credit,
     verdict: Option<signalling::carrier_rejection::Verdict>,
-    tape: features::recording::Tape,
+    recorder: features::recording::Recorder,
     heard: Option<Heard>,
     /// Nobody has called: whoever answers first is the caller then, and put through there.
     summons: Option<Place>,
@@ -263,7 +263,7 @@ impl Call {
             Input::Turn(turn) => self.turned(now, turn),
             Input::Told(event) => self.run(now, event),
             Input::Meet { at } => self.meets_at(at),
-            Input::Taped(what) => self.taped(what),
+            Input::Taped(what) => self.recording_decided(what),
             Input::Heard(heard) => self.is_heard(heard),
             Input::Joined(joiner) => self.joined(now, *joiner),
             Input::Pressed { end, digit } => self.pressed(now, end, digit),
@@ -298,7 +298,7 @@ impl Machine for Call {
         let input = self.unless_frozen(input).and_then(|input| self.unless_short_of_ends(input));
         input.into_iter().for_each(|input| self.take(now, input));
         self.goes_to_meet();
-        self.follow_tape(now);
+        self.update_recording(now);
         self.watch_credit(now);
     }
     fn poll_output(&mut self) -> Option<Output> {
@@ -320,7 +320,9 @@ impl Machine for Call {
             Phase::Greeting { .. } | Phase::Answering { .. } | Phase::Over => None,
         };
         let legs = std::iter::once(&self.caller).chain(&self.callees).filter_map(Leg::poll_timeout);
-        let others = [self.wake_ms(), self.help_ms, self.credit_at(), self.tape_at()].into_iter().flatten();
+        let others = [self.wake_ms(), self.help_ms, self.credit.poll_timeout(), self.recorder.poll_timeout()]
+            .into_iter()
+            .flatten();
         phase.into_iter().chain(others).chain(legs).min()
     }
 
@@ -352,7 +354,7 @@ impl Machine for Call {
         self.repeat_unacknowledged(now);
         self.repeat_provisional(now);
         self.sessions_due(now);
-        self.follow_tape(now);
+        self.update_recording(now);
         self.watch_credit(now);
     }
 

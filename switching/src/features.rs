@@ -1,10 +1,13 @@
 //! PBX features that read the replicated state: queues, conferences, voicemail, recording and monitoring.
 
-pub mod conference;
+pub(crate) mod conference;
 pub(crate) mod linked_calls;
-pub mod monitoring;
-pub mod queue;
+pub(crate) mod monitoring;
+pub(crate) mod queue;
 pub mod recording;
+mod request;
 pub mod scheduled_call;
-pub mod settings;
-pub mod voicemail;
+pub(crate) mod settings;
+pub(crate) mod voicemail;
+
+pub use request::{Commit, Request, Response, handle};

@@ -4,17 +4,16 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use tandem_callflow::{Event, Question, Setting};
+use tandem_callflow::{Event, Question};
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_media::quality::Impairment;
 use tandem_state::config::Taken;
 use tandem_state::{CallId, Cause, Command, Flow, NodeEpoch, Quality, TenantId};
 use tandem_switching::call::{self, Chore, Wanted};
 use tandem_switching::failover::takeover;
-use tandem_switching::features::{conference, monitoring, queue, settings, voicemail};
 use tandem_switching::registrar::nat_keepalive;
 use tandem_switching::registrar::registration::{self, BindingId};
-use tandem_switching::{Call, Now, Registration, routing};
+use tandem_switching::{Call, Now, Registration, features, routing};
 use tandem_transport::rtp::{Session, SessionCounters};
 
 use crate::calls::{self, webhooks};
@@ -104,27 +103,7 @@ impl CallPorts {
             }
             Chore::Seek(wanted) if wanted.instead_of.is_some() => self.seek_when_known(slot, *wanted),
             Chore::Seek(wanted) => seek(&self.shared, &self.media, slot, &wanted),
-            Chore::Mailbox(of) => {
-                let messages = voicemail::messages_of(&self.shared.cluster.view(), self.tenant, &of);
-                slot.answer(call::Input::Mailbox(messages));
-            }
-            Chore::Queue(name) => {
-                let (call, parties) = ((self.tenant, self.call), slot.with(|call| call.parties()));
-                let standing = self.shared.decide(|known| queue::standing(known, call, &parties, &name));
-                slot.answer(call::Input::Standing(standing));
-            }
-            Chore::Set(setting) => self.set(slot, &setting),
-            Chore::Knock { room, pin, by } => self.knock(slot, by.as_deref(), &room, &pin),
-            Chore::Observe { of, by } => {
-                let found =
-                    monitoring::observed(&self.shared.cluster.view(), self.tenant, by.as_deref(), &of);
-                slot.answer(call::Input::Told(Event::Observed(found)));
-            }
-            Chore::Order(order) => {
-                let command = conference::ordered(&self.shared.cluster.view(), self.tenant, self.call, order);
-                self.propose_alone(command, "what somebody wants in his room is not done");
-            }
-            Chore::Mail { id, is_deleted } => self.see_to_mail(&id, is_deleted),
+            Chore::Feature(request) => self.feature(slot, request),
             Chore::SetMedia(plan) => self.set_media(plan),
             // Of calls the log has decided that.
             Chore::Record { taken, .. }
@@ -141,10 +120,6 @@ impl CallPorts {
                 let line = fax::Line { tenant: self.tenant, call: self.call, from, to };
                 fax::begin(&self.shared, Arc::clone(slot), line, fax);
             }
-            Chore::Tape { by } => {
-                let command = Command::Tape { call: self.call, by: Some(by), on: None };
-                self.propose_alone(Some(command), "a call is not recorded as somebody wants");
-            }
             Chore::RecordName => self.shared.recordings.begin_name(call::name_of(self.call)),
             Chore::Question { number, question } => self.ask_server(slot, number, *question),
             Chore::Recorded(recording) => self.shared.recordings.over(&self.shared, recording),
@@ -156,10 +131,20 @@ impl CallPorts {
         }
     }
 
-    fn knock(&self, slot: &Arc<Slot<Call>>, by: Option<&str>, name: &str, typed: &str) {
-        let (view, who) = (self.shared.cluster.view(), (self.tenant, self.call, by));
-        self.propose_alone(conference::guessed(&view, who, name, typed), "a wrong PIN is not counted");
-        slot.answer(call::Input::Told(Event::Door(conference::door(&view, who, name, typed))));
+    fn feature(&self, slot: &Arc<Slot<Call>>, request: features::Request) {
+        let response = self.shared.decide(|known| slot.with(|call| features::handle(known, call, request)));
+        if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
+            let (shared, slot, call) = (Arc::clone(&self.shared), Arc::clone(slot), self.call);
+            tokio::spawn(async move {
+                let outcome = shared.propose(command).await;
+                if let Some(Err(refusal)) = &outcome {
+                    tracing::warn!(%call, %refusal, "a feature request was refused");
+                }
+                let input = if matches!(outcome, Some(Ok(_))) { on_success } else { on_failure };
+                input.into_iter().for_each(|input| slot.answer(input));
+            });
+        }
+        response.input.into_iter().for_each(|input| slot.answer(input));
     }
 
     fn ask_server(&self, slot: &Arc<Slot<Call>>, number: u32, question: Question) {
@@ -169,35 +154,6 @@ impl CallPorts {
         tokio::spawn(async move {
             let answer = webhooks::ask(&shared, asked, question).await;
             slot.answer(call::Input::ServerAnswered { number, answer });
-        });
-    }
-
-    fn set(&self, slot: &Arc<Slot<Call>>, setting: &Setting) {
-        let (from, _) = slot.with(|call| call.parties());
-        let change = self.shared.decide(|known| settings::set(known, self.tenant, &from.number, setting));
-        let Some((prompt, command)) = change else {
-            return slot.answer(call::Input::Told(Event::IsSet(None)));
-        };
-        let (shared, slot) = (Arc::clone(&self.shared), Arc::clone(slot));
-        tokio::spawn(async move {
-            let is_done = matches!(shared.propose(command).await, Some(Ok(_)));
-            slot.answer(call::Input::Told(Event::IsSet(is_done.then_some(prompt))));
-        });
-    }
-
-    fn see_to_mail(&self, id: &str, is_deleted: bool) {
-        let command = voicemail::see_to(&self.shared.cluster.view(), self.tenant, id, is_deleted);
-        self.propose_alone(command, "what became of a message is not noted");
-    }
-
-    /// The call waits for no answer.
-    fn propose_alone(&self, command: Option<Command>, or_else: &'static str) {
-        let shared = Arc::clone(&self.shared);
-        let Some(command) = command else { return };
-        tokio::spawn(async move {
-            if let Some(Err(refusal)) = shared.propose(command).await {
-                tracing::warn!(%refusal, "{or_else}");
-            }
         });
     }
 

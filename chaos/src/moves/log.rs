@@ -59,6 +59,11 @@ impl Sim {
                 }
                 self.input_of(id, call, had, Input::Proposed { what, outcome });
             }
+            Asked::Feature(call, had, inputs) => {
+                let (on_success, on_failure) = *inputs;
+                let input = if matches!(outcome, Some(Ok(_))) { on_success } else { on_failure };
+                input.into_iter().for_each(|input| self.input_of(id, call, had, input));
+            }
             Asked::Errand(nth) => self.errand(id, nth, task::Input::Proposed(outcome)),
             Asked::Nobody => {}
         }

@@ -23,10 +23,12 @@ pub(super) struct Owned {
 }
 
 /// Whom an outcome is for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) enum Asked {
     /// A call's machine, of one ownership.
     Call(CallId, CallEpoch, call::Proposal),
+    /// The same, for a feature request: its inputs after a success and after a failure.
+    Feature(CallId, CallEpoch, Box<(Option<call::Input>, Option<call::Input>)>),
     /// An errand.
     Errand(u64),
     /// Nobody.

@@ -7,8 +7,7 @@ use tandem_switching::endpoint::dialog::{Event, OwnsDialogs};
 use tandem_switching::endpoint::{self, Input, Request};
 use tandem_switching::requests::task::{self, Errand, WriteCdr};
 use tandem_switching::requests::{self, NewCall};
-use tandem_switching::routing;
-use tandem_switching::{Call, Machine};
+use tandem_switching::{Call, Machine, features, routing};
 
 use super::process::{Asked, Owned};
 use super::wire::Tell;
@@ -171,6 +170,7 @@ impl Sim {
                 let sought = self.decide(id, |_, known| routing::seek(known, tenant, &wanted, open));
                 self.input(id, call, call::Input::Found(sought));
             }
+            Err(Chore::Feature(request)) => self.feature(id, call, had, request),
             Err(Chore::CloseMedia) => {
                 let figures = call::Input::MediaFigures(Quality::default());
                 self.node_happens(1, 30, id, ToNode::Input(call, had, figures));
@@ -184,15 +184,7 @@ impl Sim {
             Err(Chore::Forget(leg)) => drop(self.process(id).dialogs.remove(&leg.into())),
             Err(
                 Chore::OpenEnds(_)
-                | Chore::Mailbox(_)
                 | Chore::Fax(_)
-                | Chore::Queue(_)
-                | Chore::Set(_)
-                | Chore::Knock { .. }
-                | Chore::Order(_)
-                | Chore::Tape { .. }
-                | Chore::Observe { .. }
-                | Chore::Mail { .. }
                 | Chore::RecordName
                 | Chore::Question { .. }
                 | Chore::LeaveMedia
@@ -202,6 +194,17 @@ impl Sim {
                 | Chore::Avoid(_),
             ) => {}
         }
+    }
+
+    fn feature(&mut self, id: NodeId, call: CallId, had: CallEpoch, request: features::Request) {
+        let Some(machine) = self.process(id).calls.get(&call).map(|owned| owned.machine.clone()) else {
+            return;
+        };
+        let response = self.decide(id, |_, known| features::handle(known, &machine, request));
+        if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
+            self.propose(id, command, Asked::Feature(call, had, Box::new((on_success, on_failure))));
+        }
+        response.input.into_iter().for_each(|input| self.input(id, call, input));
     }
 
     // ---- the loop ----

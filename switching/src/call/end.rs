@@ -109,7 +109,7 @@ impl Call {
         let retry_ms = Some(now.steady_ms.saturating_add(FIGURES_MS));
         self.phase = Phase::Ending { figures: false, retry_ms };
         self.stop_recording();
-        self.end_part();
+        self.end_recording_part();
         self.put(Chore::CloseMedia);
     }
 
@@ -122,7 +122,7 @@ impl Call {
     pub(super) fn leave(&mut self, now: Now, id: LegId, cause: Cause) {
         let (product, direction) = (self.settings.product.clone(), self.direction);
         self.end_asked(now, id, cause);
-        if self.forget_unsent(id) {
+        if self.credit.discard(id) {
             return self.leg_over(id);
         }
         let Some(leg) = self.leg(id) else { return };

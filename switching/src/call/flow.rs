@@ -25,6 +25,7 @@ use super::features::fax::Faxing;
 use super::features::monitoring::room_of;
 use super::leg::{Hold, Leg, Stage};
 use super::{Call, Chore, Creation, Output, Phase, Telling};
+use crate::features::Request;
 use crate::machine::Now;
 use crate::routing::caller_id::Identity;
 use position::Place;
@@ -284,11 +285,10 @@ impl Call {
                 running.recording = Some(name_of(self.id));
                 self.put(Chore::RecordName);
             }
-            Wish::Queue(name) => self.put(Chore::Queue(name)),
-            Wish::Set(setting) => self.put(Chore::Set(setting)),
+            Wish::Queue(name) => self.put(Request::QueueStatus(name)),
+            Wish::Set(setting) => self.put(Request::ChangeSetting(setting)),
             Wish::Knock { room, pin } => {
-                let by = self.own_number();
-                self.put(Chore::Knock { room, pin, by });
+                self.put(Request::JoinConference { room, pin, extension: self.own_number() });
             }
             Wish::Sit { room, is_muted, chimes } => {
                 let room = RoomId(format!("{}/{room}", self.tenant).into());
@@ -299,8 +299,7 @@ impl Call {
             Wish::Rise => running.seat = None,
             Wish::Fax(fax) => self.begin_fax(now, fax),
             Wish::Observe(of) => {
-                let by = self.own_number();
-                self.put(Chore::Observe { of, by });
+                self.put(Request::Monitor { target: of, extension: self.own_number() });
             }
             Wish::Join { call, joins } => {
                 let says = match joins {
@@ -312,7 +311,7 @@ impl Call {
                 self.answer_here(now);
             }
             Wish::TakeOver(leg) => self.take_place_of(now, LegId(leg)),
-            Wish::Order(order) => self.put(Chore::Order(order)),
+            Wish::Order(order) => self.put(Request::ControlConference(order)),
             Wish::Question(question) => self.ask_server(question),
             Wish::StopRecording => self.stop_recording(),
             Wish::Time => running.event = Some(Event::Time(running.place.clock(now))),
@@ -439,7 +438,7 @@ impl Call {
             .chain([NodePlan::Digits { of: to }])
             .chain(seat)
             .chain(wired)
-            .chain(self.tape_of_room())
+            .chain(self.conference_recorder())
             .chain(recorder)
             .chain(nodes_of_asked)
             .collect();
@@ -466,7 +465,7 @@ impl Call {
 
     /// All of a clip was heard.
     pub(super) fn played(&mut self, now: Now, clip: u32) {
-        if self.has_heard_of_tape(clip) {
+        if self.announcement_played(clip) {
             return;
         }
         let is_present = |running: &Running| running.clip.as_ref().is_some_and(|present| present.id == clip);
@@ -488,14 +487,14 @@ impl Call {
             Mail::Next if running.messages.is_none() => {
                 // Of who listens now, whoever called first. Nobody outside has a number here, whatever he shows.
                 let of = self.own_number().unwrap_or_default();
-                return self.put(Chore::Mailbox(of));
+                return self.put(Request::ListVoicemail(of));
             }
             Mail::Next => return running.turn_to_next_message(),
             Mail::Heard => false,
             Mail::Delete => true,
         };
         if let Some(id) = running.message.clone() {
-            self.put(Chore::Mail { id, is_deleted });
+            self.put(Request::UpdateVoicemail { id, is_deleted });
         }
     }
 

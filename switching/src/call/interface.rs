@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use tandem_callflow::{Answer, Event, Fax, Question, RoomOrder, Setting, Standing, Turn};
+use tandem_callflow::{Answer, Event, Fax, Question, Standing, Turn};
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -12,6 +12,7 @@ use tandem_state::event::TapeStep;
 use tandem_state::{CallEpoch, Cause, Command, Flow, LegId, NodeEpoch, NodeId, Quality, Refusal, Reply};
 
 use super::{Handshake, Heard, Joiner, Sought, Wanted, Way};
+use crate::features::Request;
 
 /// Everything that can happen to a call.
 #[derive(Debug, Clone)]
@@ -106,9 +107,9 @@ pub enum Input {
         /// This.
         answer: Answer,
     },
-    /// The ids of the messages that [`Chore::Mailbox`] asked for, new ones first.
+    /// The ids of the messages that [`Request::ListVoicemail`] asked for, new ones first.
     Mailbox(Vec<String>),
-    /// How the caller stands in the queue that [`Chore::Queue`] asked for; `None`: it is no more.
+    /// How the caller stands in the queue that [`Request::QueueStatus`] asked for; `None`: it is no more.
     Standing(Option<Standing>),
     /// What the log says of him there.
     Turn(Turn),
@@ -217,44 +218,10 @@ pub enum Chore {
     OpenEnds(usize),
     /// Find these phones, and answer with [`Input::Found`].
     Seek(Box<Wanted>),
-    /// Look for the messages in the voicemail of this extension, and answer with [`Input::Mailbox`].
-    Mailbox(String),
-    /// Look how the caller stands in this queue, and answer with [`Input::Standing`].
-    Queue(String),
-    /// The caller changes how calls reach him; answered with [`Event::IsSet`].
-    Set(Setting),
-    /// He wants to come into a room; answered with [`Event::Door`].
-    Knock {
-        /// Which.
-        room: String,
-        /// What he typed.
-        pin: String,
-        /// His extension, if he has one here.
-        by: Option<String>,
-    },
-    /// He does something there.
-    Order(RoomOrder),
-    /// He wants to hear the call of an extension; answered with [`Event::Observed`].
-    Observe {
-        /// Which.
-        of: String,
-        /// His own extension, if he has one here.
-        by: Option<String>,
-    },
+    /// Pass this to [`crate::features::handle`], and carry out its response.
+    Feature(Request),
     /// A machine speaks to the caller's, by the wire of the next plan; answered with [`Event::Faxed`].
     Fax(Fax),
-    /// This extension wants the call recorded, or no longer; [`Input::Taped`] says what comes of it.
-    Tape {
-        /// Which.
-        by: String,
-    },
-    /// This message was heard, or is to be deleted.
-    Mail {
-        /// Which.
-        id: String,
-        /// It goes.
-        is_deleted: bool,
-    },
     /// Put a plan in force.
     SetMedia(MediaPlan),
     /// The pieces of this recording, which the next plan begins, are of this.
@@ -292,6 +259,12 @@ pub enum Chore {
 impl From<Chore> for Output {
     fn from(chore: Chore) -> Output {
         Output::Do(chore)
+    }
+}
+
+impl From<Request> for Output {
+    fn from(request: Request) -> Output {
+        Output::Do(Chore::Feature(request))
     }
 }
 

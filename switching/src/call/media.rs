@@ -394,9 +394,9 @@ impl Call {
             self.say_payloads(&mut plan, callee);
             self.heard_into(&mut plan, heard, [&self.caller, callee]);
         }
-        if talks && self.is_taped() {
+        if talks && self.recorder.needs_audio() {
             self.say_payloads(&mut plan, callee);
-            self.tape_into(&mut plan, callee.id);
+            self.add_recording_to(&mut plan, callee.id);
         }
         self.plan_lines(&mut plan, callee);
         self.put(Chore::SetMedia(plan));

@@ -242,7 +242,7 @@ impl Call {
             transfer: None,
             credit: Default::default(),
             verdict: None,
-            tape: Default::default(),
+            recorder: Default::default(),
             heard: None,
             summons: setup.summons,
         })

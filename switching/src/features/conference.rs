@@ -7,7 +7,7 @@ use tandem_state::{CallId, Command, RoomChange, State, TenantId};
 
 /// Whether the caller of a call may come into a room, who has typed this; `by`, where it is one of the tenant's extensions. Whoever is there
 /// may stay.
-pub fn door(
+pub(crate) fn door(
     state: &State,
     (tenant, call, by): (TenantId, CallId, Option<&str>),
     name: &str,
@@ -57,7 +57,7 @@ pub fn door(
 
 /// How the log hears that these digits were a wrong guess. They are one as soon as they are as long as one of the room's PINs:
 /// a door that stays shut tells that much, even if the caller begins anew before he is told.
-pub fn guessed(
+pub(crate) fn guessed(
     state: &State,
     (tenant, _, by): (TenantId, CallId, Option<&str>),
     name: &str,
@@ -81,7 +81,7 @@ fn is_called_by(state: &State, (tenant, call): (TenantId, CallId), room: &Room) 
 }
 
 /// How the log hears of what somebody does in his room; `None`: he is in none.
-pub fn ordered(state: &State, tenant: TenantId, call: CallId, order: RoomOrder) -> Option<Command> {
+pub(crate) fn ordered(state: &State, tenant: TenantId, call: CallId, order: RoomOrder) -> Option<Command> {
     let seat = state.calls.active.get(&call)?.seat.as_ref()?;
     let change = match order {
         RoomOrder::Mute => RoomChange::Mute { call, on: !seat.muted },

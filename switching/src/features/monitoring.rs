@@ -8,7 +8,7 @@ use crate::call::Heard;
 use crate::features::linked_calls;
 
 /// The call of an extension, if whoever has `by` may hear it: a supervisor or more, of one of its queues where he has only some.
-pub fn observed(state: &State, tenant: TenantId, by: Option<&str>, of: &str) -> Option<Observed> {
+pub(crate) fn observed(state: &State, tenant: TenantId, by: Option<&str>, of: &str) -> Option<Observed> {
     let serves =
         |name: &String| state.find::<Queue>(tenant, name).is_some_and(|queue| queue.is_served_by(of));
     let may = |user: &User| {

@@ -10,7 +10,7 @@ use crate::routing::caller_id::Caller;
 use crate::routing::{rating, trunks};
 
 /// Of a call of these two, of which the log may not know yet. `None`: there is no such queue any more.
-pub fn standing(
+pub(crate) fn standing(
     known: &Known<'_>,
     (tenant, call): (TenantId, CallId),
     parties: &(Party, Party),

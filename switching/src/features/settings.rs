@@ -10,7 +10,7 @@ use crate::routing;
 use crate::routing::feature_codes::{self, Code};
 
 /// How the log hears of it, and the shipped prompt that tells him what it is now. `None`: it is not his to change.
-pub fn set(
+pub(crate) fn set(
     known: &Known<'_>,
     tenant: TenantId,
     number: &str,

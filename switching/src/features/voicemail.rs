@@ -4,7 +4,7 @@ use tandem_state::config::{ConfigChange, Kind, Message, Reference};
 use tandem_state::{Command, State, TenantId};
 
 /// The ids of an extension's messages: those that are new, then the others, each from the oldest on.
-pub fn messages_of(state: &State, tenant: TenantId, extension: &str) -> Vec<String> {
+pub(crate) fn messages_of(state: &State, tenant: TenantId, extension: &str) -> Vec<String> {
     let own = Reference { kind: Kind::Extension, key: extension.to_owned() };
     let messages = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::Message);
     let messages = messages.filter_map(|by| state.find::<Message>(tenant, &by.key));
@@ -15,7 +15,7 @@ pub fn messages_of(state: &State, tenant: TenantId, extension: &str) -> Vec<Stri
 }
 
 /// Has a message noted as heard, or deleted. `None`: there is nothing to do.
-pub fn see_to(state: &State, tenant: TenantId, id: &str, is_deleted: bool) -> Option<Command> {
+pub(crate) fn see_to(state: &State, tenant: TenantId, id: &str, is_deleted: bool) -> Option<Command> {
     let message = state.find::<Message>(tenant, id).filter(|message| is_deleted || !message.heard)?;
     let tenant = state.tenant(tenant)?.name.clone();
     let change = match is_deleted {

@@ -152,12 +152,13 @@ impl Call {
             transfer: None,
             credit: Default::default(),
             verdict: None,
-            tape: Default::default(),
+            recorder: Default::default(),
             heard,
             summons: None,
         };
         if record.tape.is_some_and(|tape| tape.since.is_some()) {
-            call.goes_on_taping(record.queued.map(|queued| queued.queue).unwrap_or_default());
+            call.recorder
+                .enable(record.queued.map(|queued| queued.queue).unwrap_or_default(), call.interaction);
         }
         let mut attempts = record.attempts;
         for (leg, _) in rang.iter().filter(|(leg, _)| call.running.is_some() && leg.answered.is_some()) {

@@ -37,7 +37,7 @@ impl Call {
         let told = self.heard.as_ref().filter(|heard| heard.is_told && begins);
         let agent = told.and_then(|heard| self.legs_that_talk().find(|leg| leg.party.number == heard.agent));
         if let Some(id) = agent.map(|leg| leg.id) {
-            self.tell_beside(id, "beep");
+            self.recorder.announce(id, "beep");
         }
         if matches!(self.phase, Phase::Talking { .. }) {
             self.set_media();

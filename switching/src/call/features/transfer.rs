@@ -132,7 +132,7 @@ impl Call {
         let Some(leg) = self.leg(id).filter(|leg| leg.may_key()) else { return };
         let number = match leg.keyed.press(now, digit) {
             Some(Code::Transfer(number)) => number,
-            Some(Code::Tape) => return self.wants_tape(id),
+            Some(Code::Tape) => return self.toggle_recording(id),
             None => return,
         };
         let party = leg.party.clone();

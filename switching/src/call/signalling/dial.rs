@@ -147,7 +147,7 @@ impl Call {
         let (number, is_new) = (attempt.number, attempt.trunk != trunk);
         attempt.trunk = trunk;
         if is_new && is_counted {
-            self.owe_anew(number);
+            self.credit.require(number);
         }
     }
 

@@ -7,6 +7,7 @@ use tandem_state::config::Taken;
 use tandem_state::{Attempt, CallChange, Command, LegRecord};
 
 use crate::call::Chore;
+use crate::features::Request;
 
 /// Headers that a transcript shows, in this order.
 const SHOWN: [Header<'static>; 18] = [
@@ -170,15 +171,7 @@ pub(super) fn chore(chore: &Chore) -> String {
         Chore::Question { question, .. } => {
             format!("ask {} with {:?}", question.url, question.values)
         }
-        Chore::Queue(name) => format!("look how the caller stands in {name}"),
-        Chore::Set(setting) => format!("the caller sets {setting:?}"),
-        Chore::Knock { room, .. } => format!("the caller wants to come into {room}"),
-        Chore::Tape { by } => format!("{by} wants the call recorded, or no longer"),
-        Chore::Observe { of, .. } => format!("the caller wants to hear the call of {of}"),
-        Chore::Order(order) => format!("the caller orders {order:?}"),
-        Chore::Mailbox(of) => format!("look for messages of {of}"),
-        Chore::Mail { id, is_deleted: true } => format!("message {id} is deleted"),
-        Chore::Mail { id, is_deleted: false } => format!("message {id} was heard"),
+        Chore::Feature(request) => feature(request),
         Chore::Fax(fax) if fax.sends.is_empty() => format!("take a fax for {}", fax.of),
         Chore::Fax(fax) => format!("fax {}", fax.sends),
         Chore::CloseMedia => "close media".into(),
@@ -187,5 +180,19 @@ pub(super) fn chore(chore: &Chore) -> String {
         Chore::Avoid(address) => format!("avoid: {address}"),
         Chore::Forget(leg) => format!("forget {leg}"),
         Chore::Send { message, .. } => message.method().as_str().to_owned(),
+    }
+}
+
+fn feature(request: &Request) -> String {
+    match request {
+        Request::ListVoicemail(of) => format!("look for messages of {of}"),
+        Request::UpdateVoicemail { id, is_deleted: true } => format!("message {id} is deleted"),
+        Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
+        Request::QueueStatus(name) => format!("look up the position in queue {name}"),
+        Request::ChangeSetting(setting) => format!("change the setting {setting:?}"),
+        Request::JoinConference { room, pin, .. } => format!("ask for admission to {room} with PIN {pin:?}"),
+        Request::ControlConference(order) => format!("control the conference: {order:?}"),
+        Request::Monitor { target, .. } => format!("find the call of {target} to monitor"),
+        Request::ToggleRecording { extension } => format!("{extension} toggles the recording"),
     }
 }

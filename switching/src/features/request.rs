@@ -1,0 +1,101 @@
+//! What a call asks of the replicated state for a feature. The actors, the simulator and the transcripts all answer
+//! these requests with [`handle`], so a new one needs no change in any of them.
+
+use tandem_callflow::{Event, RoomOrder, Setting};
+use tandem_state::Command;
+
+use super::{conference, monitoring, queue, settings, voicemail};
+use crate::call::{Call, Input};
+use crate::context::Known;
+
+/// In each variant, `extension` is the caller's own; a caller on a trunk has none.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Request {
+    /// Lists the voicemail of this extension; answered with [`Input::Mailbox`].
+    ListVoicemail(String),
+    /// Marks a voicemail as heard, or deletes it.
+    UpdateVoicemail { id: String, is_deleted: bool },
+    /// Looks up the caller's position in this queue; answered with [`Input::Standing`].
+    QueueStatus(String),
+    /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::IsSet`].
+    ChangeSetting(Setting),
+    /// Asks for admission with the digits typed so far; answered with [`Event::Door`].
+    JoinConference { room: String, pin: String, extension: Option<String> },
+    /// Mutes or locks the caller's conference.
+    ControlConference(RoomOrder),
+    /// Finds the call of `target` for a supervisor; answered with [`Event::Observed`].
+    Monitor { target: String, extension: Option<String> },
+    /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::Taped`].
+    ToggleRecording { extension: String },
+}
+
+/// What the node does for a [`Request`].
+#[derive(Debug, Default)]
+pub struct Response {
+    /// Goes to the call at once.
+    pub input: Option<Input>,
+    pub commit: Option<Commit>,
+}
+
+/// A command to propose.
+#[derive(Debug)]
+pub struct Commit {
+    pub command: Command,
+    /// Goes to the call if the command is applied.
+    pub on_success: Option<Input>,
+    /// Goes to the call if the command is refused, or its outcome is unknown.
+    pub on_failure: Option<Input>,
+}
+
+/// Answers a request from the node's view of the replicated state.
+pub fn handle(known: &Known<'_>, call: &Call, request: Request) -> Response {
+    let (view, tenant, id) = (known.view, call.tenant(), call.id());
+    match request {
+        Request::ListVoicemail(extension) => {
+            answer(Input::Mailbox(voicemail::messages_of(view, tenant, &extension)))
+        }
+        Request::UpdateVoicemail { id, is_deleted } => {
+            propose(voicemail::see_to(view, tenant, &id, is_deleted))
+        }
+        Request::QueueStatus(name) => {
+            answer(Input::Standing(queue::standing(known, (tenant, id), &call.parties(), &name)))
+        }
+        Request::ChangeSetting(setting) => change_setting(known, call, &setting),
+        Request::JoinConference { room, pin, extension } => {
+            let caller = (tenant, id, extension.as_deref());
+            let input = Some(Input::Told(Event::Door(conference::door(view, caller, &room, &pin))));
+            Response { input, ..propose(conference::guessed(view, caller, &room, &pin)) }
+        }
+        Request::ControlConference(order) => propose(conference::ordered(view, tenant, id, order)),
+        Request::Monitor { target, extension } => answer(Input::Told(Event::Observed(monitoring::observed(
+            view,
+            tenant,
+            extension.as_deref(),
+            &target,
+        )))),
+        Request::ToggleRecording { extension } => {
+            propose(Some(Command::Tape { call: id, by: Some(extension), on: None }))
+        }
+    }
+}
+
+fn change_setting(known: &Known<'_>, call: &Call, setting: &Setting) -> Response {
+    let result = |prompt| Input::Told(Event::IsSet(prompt));
+    let (caller, _) = call.parties();
+    let Some((prompt, command)) = settings::set(known, call.tenant(), &caller.number, setting) else {
+        return answer(result(None));
+    };
+    let commit = Commit { command, on_success: Some(result(Some(prompt))), on_failure: Some(result(None)) };
+    Response { input: None, commit: Some(commit) }
+}
+
+fn answer(input: Input) -> Response {
+    Response { input: Some(input), commit: None }
+}
+
+fn propose(command: Option<Command>) -> Response {
+    Response {
+        input: None,
+        commit: command.map(|command| Commit { command, on_success: None, on_failure: None }),
+    }
+}
