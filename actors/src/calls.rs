@@ -1,6 +1,8 @@
 //! The calls of this node: how their machines begin, and how they are let go when the log gives them away or ends them.
 
 pub(crate) mod drain;
+pub(crate) mod hangup;
+pub(crate) mod media_events;
 pub(crate) mod ports;
 pub(crate) mod scheduled;
 pub(crate) mod takeover;
@@ -15,10 +17,16 @@ use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::{Call, Machine, Now, call};
 use tandem_transport::rtp::SessionId;
 
-use crate::shared::Shared;
-use crate::sip::tasks;
+use crate::calls::webhooks::Servers;
+use crate::environment::Environment;
+use crate::media::Media;
+use crate::node::LocalNode;
+use crate::sip::mailboxes::Endpoints;
+use crate::sip::sockets::Sockets;
+use crate::sip::tasks::{self, Tasks};
+use crate::supervision::handle::Supervision;
 use crate::supervision::machine_actor::Ports;
-use crate::supervision::registry::Member;
+use crate::supervision::registry::{Member, Registry};
 use crate::supervision::slot::Slot;
 use ports::CallPorts;
 
@@ -40,38 +48,52 @@ impl Adrift {
     }
 }
 
-impl Shared {
+pub(crate) struct Calls {
+    pub(crate) node: Arc<LocalNode>,
+    pub(crate) env: Arc<Environment>,
+    pub(crate) sockets: Arc<Sockets>,
+    pub(crate) endpoints: Arc<Endpoints>,
+    pub(crate) tasks: Arc<Tasks>,
+    pub(crate) supervision: Arc<Supervision>,
+    pub(crate) media: Media,
+    pub(crate) webhooks: Servers,
+    pub(crate) settings: call::Settings,
+    pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
+    pub(crate) adrift: Adrift,
+}
+
+impl Calls {
     /// Takes a new call into the registry and has it started.
     pub(crate) fn start_call(&self, call: Call, ports: CallPorts) {
         let (id, dialogs) = (call.id(), call.dialogs().collect());
-        self.trace.call(id, call.dialogs().collect());
+        self.sockets.trace.call(id, call.dialogs().collect());
         let member = Member::new(call, ports);
-        self.dialogs.insert(dialogs, &member.slot);
-        self.calls.insert(id, member.clone());
-        self.adopt(member);
+        self.env.dialogs.insert(dialogs, &member.slot);
+        self.registry.insert(id, member.clone());
+        self.supervision.adopt(member);
     }
 
     pub(crate) fn call(&self, id: CallId) -> Option<Arc<Slot<Call>>> {
-        self.calls.get(&id).map(|member| member.slot)
+        self.registry.get(&id).map(|member| member.slot)
     }
 
     /// The call whose media a session carries.
     pub(crate) fn call_of_session(&self, session: SessionId) -> Option<(CallId, Arc<Slot<Call>>)> {
-        let member = self.calls.find(|member| member.ports.media.id() == session)?;
+        let member = self.registry.find(|member| member.ports.media.id() == session)?;
         Some((member.ports.call, member.slot))
     }
 
     /// The calls that the log has, as far as their machines know.
     pub(crate) fn recorded_calls(&self) -> Vec<CallId> {
         let is_recorded = |id: &CallId| self.call(*id).is_some_and(|slot| slot.with(Call::is_recorded));
-        self.calls.ids().into_iter().filter(is_recorded).collect()
+        self.registry.ids().into_iter().filter(is_recorded).collect()
     }
 
     /// Takes a machine and its media from the registry; one that has taken its place stays.
     pub(crate) fn let_go(&self, slot: &Arc<Slot<Call>>) {
         let (id, dialogs) = slot.with(|call| (call.id(), call.dialogs().collect::<Vec<_>>()));
-        dialogs.into_iter().for_each(|dialog| self.dialogs.forget(dialog, slot));
-        if let Some(member) = self.calls.remove(&id, slot) {
+        dialogs.into_iter().for_each(|dialog| self.env.dialogs.forget(dialog, slot));
+        if let Some(member) = self.registry.remove(&id, slot) {
             self.adrift.remove(id);
             member.ports.close();
         }
@@ -102,9 +124,9 @@ impl Shared {
     }
 
     /// Writes the CDR of a call that has no machine (any more), until the log has it.
-    pub(crate) fn end_in_log(self: &Arc<Self>, call: CallId) {
-        let errand = self.decide(|known| WriteCdr::of_ended(known, call));
-        tasks::run(self, Box::new(errand));
+    pub(crate) fn end_in_log(&self, call: CallId) {
+        let errand = self.env.decide(|known| WriteCdr::of_ended(known, call));
+        tasks::run(&self.tasks, Box::new(errand));
     }
 }
 
@@ -118,7 +140,7 @@ pub(crate) fn abandon(member: &Member<CallPorts>) {
         }
     }
     CallPorts::ended(member);
-    ports.shared.end_in_log(ports.call);
+    ports.calls.end_in_log(ports.call);
 }
 
 /// What a machine that can't be trusted any more says at its end, as far as it still lets itself be ended.

@@ -13,18 +13,40 @@ use tandem_switching::failover::follower::{self, Order, Present};
 use tandem_switching::registrar::registration::Input;
 
 use crate::calls::takeover::{came_back, flow_node_back, flow_node_lost, take_over};
-use crate::calls::{drain, scheduled};
-use crate::presence::{check_sync, instant_messages, mwi, subscriptions};
-use crate::shared::Shared;
+use crate::calls::{Calls, drain, scheduled};
+use crate::presence::mwi::{self, Mwi};
+use crate::presence::subscriptions::{self, Watches};
+use crate::presence::{check_sync, instant_messages};
+use crate::registrations::Registrations;
+use crate::sip::client::Client;
 use crate::sip::service_addresses;
 
 /// Asks itself for the next item.
 pub(crate) struct Next;
 
+/// The services that react to the Raft log.
+pub(crate) struct Followers {
+    pub(crate) client: Client,
+    pub(crate) calls: Arc<Calls>,
+    pub(crate) registrations: Arc<Registrations>,
+    pub(crate) mwi: Arc<Mwi>,
+    pub(crate) watches: Arc<Watches>,
+    /// Test builds: the follower panics at its next item.
+    #[cfg(feature = "faults")]
+    pub(crate) fault: std::sync::atomic::AtomicBool,
+}
+
+impl Followers {
+    async fn follow_addresses(&self) {
+        let sockets = &self.client.sockets;
+        service_addresses::follow(&self.client.node, &sockets.transport, &sockets.service).await;
+    }
+}
+
 pub(crate) struct Follower;
 
 pub(crate) struct Following {
-    shared: Arc<Shared>,
+    handles: Arc<Followers>,
     feed: tandem_cluster::Feed,
     /// As the phones' lamps know them.
     messages: Rows<Message>,
@@ -35,21 +57,21 @@ pub(crate) struct Following {
 impl Actor for Follower {
     type Msg = Next;
     type State = Following;
-    type Arguments = Arc<Shared>;
+    type Arguments = Arc<Followers>;
 
     async fn pre_start(
         &self,
         myself: ActorRef<Next>,
-        shared: Arc<Shared>,
+        handles: Arc<Followers>,
     ) -> Result<Following, ActorProcessingErr> {
-        let feed = shared.cluster.feed();
-        service_addresses::follow(&shared).await;
-        reconcile(&shared);
+        let feed = handles.client.node.cluster.feed();
+        handles.follow_addresses().await;
+        reconcile(&handles);
         myself.cast(Next)?;
-        let view = shared.cluster.view();
+        let view = handles.client.node.cluster.view();
         let (messages, texts) = (view.config.messages.clone(), view.config.texts.clone());
         let devices = view.config.devices.clone();
-        Ok(Following { shared, feed, messages, texts, devices })
+        Ok(Following { handles, feed, messages, texts, devices })
     }
 
     async fn handle(
@@ -60,35 +82,36 @@ impl Actor for Follower {
     ) -> Result<(), ActorProcessingErr> {
         let item = following.feed.next().await;
         #[cfg(feature = "faults")]
-        broken_if_told(&following.shared);
+        broken_if_told(&following.handles);
         match item {
             Ok(FeedItem::Applied { events, .. }) => {
-                let shared = &following.shared;
+                let handles = &following.handles;
                 if events.iter().any(|event| follower::is_about_addresses(&event.kind)) {
                     // Calls that came with an address speak from there first.
-                    service_addresses::follow(shared).await;
+                    handles.follow_addresses().await;
                 }
                 events.iter().for_each(|event| tell_ban(&event.kind));
-                let view = shared.cluster.view();
-                let orders = follower::follow(shared.known(&view), events.iter().map(|event| &event.kind));
-                orders.for_each(|order| obey(shared, order));
-                subscriptions::follow(shared, &view);
+                let view = handles.client.node.cluster.view();
+                let orders =
+                    follower::follow(handles.client.env.known(&view), events.iter().map(|event| &event.kind));
+                orders.for_each(|order| obey(handles, order));
+                subscriptions::follow(&handles.watches, &view);
                 if !view.config.texts.ptr_eq(&following.texts) {
                     let before = std::mem::replace(&mut following.texts, view.config.texts.clone());
-                    instant_messages::follow(shared, &view, &before, &following.texts);
+                    instant_messages::follow(&handles.client, &view, &before, &following.texts);
                 }
                 if !view.config.messages.ptr_eq(&following.messages) {
                     let before = std::mem::replace(&mut following.messages, view.config.messages.clone());
-                    mwi::follow(shared, &before, &following.messages);
+                    mwi::follow(&handles.mwi, &before, &following.messages);
                 }
                 if !view.config.devices.ptr_eq(&following.devices) {
                     let before = std::mem::replace(&mut following.devices, view.config.devices.clone());
-                    check_sync::follow(shared, &before, &following.devices);
+                    check_sync::follow(&handles.client, &before, &following.devices);
                 }
             }
             Ok(FeedItem::Reset) => {
-                service_addresses::follow(&following.shared).await;
-                reconcile(&following.shared);
+                following.handles.follow_addresses().await;
+                reconcile(&following.handles);
             }
             Err(_closed) => {
                 myself.stop(None);
@@ -120,52 +143,57 @@ fn tell_ban(event: &EventKind) {
 /// The item that was just taken is lost with the actor.
 #[cfg(feature = "faults")]
 #[expect(clippy::panic, reason = "this is what the fault switch is for")]
-fn broken_if_told(shared: &Shared) {
-    if shared.follower_fault.swap(false, std::sync::atomic::Ordering::Relaxed) {
+fn broken_if_told(handles: &Followers) {
+    if handles.fault.swap(false, std::sync::atomic::Ordering::Relaxed) {
         panic!("the fault switch of test builds");
     }
 }
 
 /// One that this node has no more need not hear it.
-fn tell(shared: &Shared, call: CallId, what: call::Input) {
-    if let Some(slot) = shared.call(call) {
+fn tell(handles: &Followers, call: CallId, what: call::Input) {
+    if let Some(slot) = handles.calls.call(call) {
         let _ = slot.send(what);
     }
 }
 
-fn obey(shared: &Arc<Shared>, order: Order) {
+fn obey(handles: &Arc<Followers>, order: Order) {
     match order {
-        Order::Hold(binding) => shared.hold(&binding, None),
+        Order::Hold(binding) => handles.registrations.hold(&binding, None),
         Order::LetGo(id) => {
-            if let Some(slot) = shared.find_registration(&id) {
+            if let Some(slot) = handles.registrations.find_registration(&id) {
                 let _ = slot.send(Input::Gone);
             }
         }
-        Order::Close(flow) => shared.close(&flow),
-        Order::CameBack(binding) => came_back(shared, &binding),
-        Order::Lose(calls) => shared.lose_calls(calls),
-        Order::Turn(call, turn) => tell(shared, call, call::Input::Turn(turn)),
-        Order::Tell(call, event) => tell(shared, call, call::Input::Told(event)),
-        Order::Meet(call, at) => tell(shared, call, call::Input::Meet { at }),
-        Order::Tape(call, what) => tell(shared, call, call::Input::Taped(what)),
-        Order::Observe(call, heard) => tell(shared, call, call::Input::Heard(heard)),
-        Order::TakeOver { call, is_proven } => take_over(shared, call, is_proven),
+        Order::Close(flow) => handles.client.sockets.close(&flow),
+        Order::CameBack(binding) => came_back(&handles.calls, &binding),
+        Order::Lose(calls) => handles.calls.lose_calls(calls),
+        Order::Turn(..)
+        | Order::Tell(..)
+        | Order::Meet(..)
+        | Order::Tape(..)
+        | Order::Observe(..)
+        | Order::HangUp(_) => {
+            order.into_input().into_iter().for_each(|(call, input)| tell(handles, call, input));
+        }
+        Order::TakeOver { call, is_proven } => take_over(&handles.calls, call, is_proven),
         Order::EndInLog(call) => {
             tracing::warn!(%call, "the log has a call of this node that nobody here knows: it is ended");
-            shared.end_in_log(call);
+            handles.calls.end_in_log(call);
         }
-        Order::HangUp(call) => tell(shared, call, call::Input::HangUp(tandem_state::Cause::Cancelled)),
-        Order::Call(tenant, id) => scheduled::call(shared, tenant, &id),
-        Order::FlowNodeLost(node) => flow_node_lost(shared, node),
-        Order::FlowNodeBack(node) => flow_node_back(shared, node),
-        Order::Drain(on) => drain::follow(shared, on),
+        Order::Call(tenant, id) => scheduled::call(&handles.calls, tenant, &id),
+        Order::FlowNodeLost(node) => flow_node_lost(&handles.calls, node),
+        Order::FlowNodeBack(node) => flow_node_back(&handles.calls, node),
+        Order::Drain(on) => drain::follow(&handles.calls, on),
     }
 }
 
 /// Makes this node's actors those that the state wants.
-fn reconcile(shared: &Arc<Shared>) {
+fn reconcile(handles: &Arc<Followers>) {
     // Before the view: a call that is recorded here is in it, or was ended without this node.
-    let present = Present { recorded: shared.recorded_calls(), bindings: shared.registration_flows() };
-    let view = shared.cluster.view();
-    follower::reconcile(shared.known(&view), &present).for_each(|order| obey(shared, order));
+    let present = Present {
+        recorded: handles.calls.recorded_calls(),
+        bindings: handles.registrations.registration_flows(),
+    };
+    let view = handles.client.node.cluster.view();
+    follower::reconcile(handles.client.env.known(&view), &present).for_each(|order| obey(handles, order));
 }

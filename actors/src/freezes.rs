@@ -1,12 +1,7 @@
 //! Notices that the whole process stood still (a stop signal, a frozen machine): nobody reads the clock then.
 
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
 
-use crate::shared::Shared;
-
-/// The clock is read at least so often.
-const LOOK: Duration = Duration::from_millis(250);
 /// A longer gap between two readings is a stall. It is longer than a lease, and than a busy machine makes anybody wait.
 const STALL_MS: u64 = 2_500;
 /// So long after a stall, what arrives may have waited in a socket, or be the repeat of something that did.
@@ -34,14 +29,6 @@ impl Stalls {
         seen.read_ms = seen.read_ms.max(steady_ms);
         let is_waking = (seen.woke_ms..seen.woke_ms + WAKING_MS).contains(&steady_ms);
         if is_waking { seen.stalled_ms } else { 0 }
-    }
-}
-
-/// Keeps an idle node from looking like one that stood still.
-pub(crate) async fn serve(shared: Arc<Shared>) {
-    loop {
-        shared.now();
-        tokio::time::sleep(LOOK).await;
     }
 }
 

@@ -2,18 +2,23 @@
 
 pub(crate) mod options_pings;
 pub(crate) mod phone_status;
+pub(crate) mod ports;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tandem_state::{Binding, Flow, PhoneStatus};
+use tandem_state::{Binding, Flow};
 use tandem_switching::Registration;
 use tandem_switching::registrar::registration::{BindingId, Input};
 
-use crate::calls::ports::RegistrationPorts;
-use crate::presence::mwi;
-use crate::shared::Shared;
-use crate::supervision::registry::Member;
+use crate::node::random;
+use crate::presence::mwi::{self, Mwi};
+use crate::registrations::options_pings::Questions;
+use crate::registrations::ports::RegistrationPorts;
+use crate::sip::admission::Admission;
+use crate::sip::client::Client;
+use crate::supervision::handle::Supervision;
+use crate::supervision::registry::{Member, Registry};
 use crate::supervision::slot::Slot;
 
 /// Which bindings each connection reaches.
@@ -50,44 +55,55 @@ impl Connections {
     }
 }
 
-impl Shared {
+pub(crate) struct Registrations {
+    pub(crate) client: Client,
+    pub(crate) admission: Arc<Admission>,
+    pub(crate) supervision: Arc<Supervision>,
+    pub(crate) mwi: Arc<Mwi>,
+    pub(crate) registry: Arc<Registry<Arc<BindingId>, RegistrationPorts>>,
+    pub(crate) connections: Connections,
+    /// The OPTIONS pings to phones that have no response yet.
+    pub(crate) questions: Questions,
+}
+
+impl Registrations {
     /// The log has this binding of a flow of this node: its machine hears of it, and is made if there is none.
     pub(crate) fn hold(self: &Arc<Self>, binding: &Binding, granted_s: Option<u32>) {
-        let (coarse_ms, input) = Registration::bound(self.now(), binding, granted_s);
+        let (coarse_ms, input) = Registration::bound(self.client.node.now(), binding, granted_s);
         let id = Arc::new(BindingId::of(binding));
-        let (member, is_new) = self.registrations.obtain(&id, || {
-            let (epoch, chance) = (self.cluster.node_epoch(), self.draw());
+        let (member, is_new) = self.registry.obtain(&id, || {
+            let (epoch, chance) = (self.client.node.cluster.node_epoch(), random());
             let machine = Registration::new(Arc::clone(&id), epoch, binding.revision, coarse_ms, chance);
             Member::new(machine, RegistrationPorts::new(Arc::clone(self), Arc::clone(&id)))
         });
-        self.proved(&binding.spec.flow);
+        self.client.sockets.proved(&binding.spec.flow);
         member.ports.reached_by(Some(&binding.spec.flow));
         let _ = member.slot.send(input);
         // Not what comes with a lost node's address, or when this one begins to follow.
         if granted_s.is_some() {
-            mwi::registered(self, &id, true);
+            mwi::registered(&self.mwi, &id, true);
         }
         if is_new {
-            self.adopt(member);
+            self.supervision.adopt(member);
         }
     }
 
     /// A phone registered again, and nothing changed but its time.
     pub(crate) fn refreshed(self: &Arc<Self>, id: &BindingId, expires_s: u32) {
-        mwi::registered(self, id, false);
+        mwi::registered(&self.mwi, id, false);
         if let Some(slot) = self.find_registration(id) {
             let _ = slot.send(Input::Refreshed { expires_s });
         }
     }
 
     pub(crate) fn find_registration(&self, id: &BindingId) -> Option<Arc<Slot<Registration>>> {
-        self.registrations.get(id).map(|member| member.slot)
+        self.registry.get(id).map(|member| member.slot)
     }
 
     /// All bindings of this node, with the flows by which they are reached.
     pub(crate) fn registration_flows(&self) -> Vec<(Arc<BindingId>, Flow)> {
-        let flow = |id: Arc<BindingId>| Some((Arc::clone(&id), self.registrations.get(&id)?.ports.flow()?));
-        self.registrations.ids().into_iter().filter_map(flow).collect()
+        let flow = |id: Arc<BindingId>| Some((Arc::clone(&id), self.registry.get(&id)?.ports.flow()?));
+        self.registry.ids().into_iter().filter_map(flow).collect()
     }
 
     /// A connection of this node closed, and with it the way to these phones.
@@ -96,29 +112,20 @@ impl Shared {
             let _ = slot.send(Input::ConnectionClosed);
         }
     }
-
-    /// What this node knows of a binding whose flow it holds.
-    pub(crate) fn phone_status(&self, id: &BindingId) -> Option<PhoneStatus> {
-        let now = self.now();
-        let look = |machine: &Registration| (machine.expires_ms(), machine.is_unreachable());
-        let (expires_ms, unreachable) = self.find_registration(id)?.with(look);
-        let expires = now.cluster.plus_ms(expires_ms.saturating_sub(now.steady_ms));
-        Some(PhoneStatus { expires, unreachable })
-    }
 }
 
 /// The binding's machine is finished; a newer one under the same id stays, and one that was told something in its last moment is
 /// started again.
 pub(crate) fn ended(member: &Member<RegistrationPorts>) {
     let (ports, slot) = (&member.ports, &member.slot);
-    let shared = &ports.shared;
-    if !shared.registrations.is_present(&ports.id, slot) {
+    let registrations = &ports.registrations;
+    if !registrations.registry.is_present(&ports.id, slot) {
         return;
     }
     if !slot.is_idle() {
-        return shared.adopt(member.clone());
+        return registrations.supervision.adopt(member.clone());
     }
-    if shared.registrations.remove(&ports.id, slot).is_some() {
+    if registrations.registry.remove(&ports.id, slot).is_some() {
         ports.reached_by(None);
     }
 }

@@ -1,11 +1,15 @@
 //! SIP at this node: sockets, endpoint actors, dialogs, tasks for out-of-dialog requests, and the SIP trace.
 
+pub(crate) mod admission;
 pub(crate) mod authenticated_hosts;
+pub(crate) mod client;
 pub(crate) mod dialogs;
 pub(crate) mod endpoint;
 pub(crate) mod flow;
 pub(crate) mod gate;
 pub(crate) mod mailboxes;
+pub(crate) mod receive;
 pub(crate) mod service_addresses;
+pub(crate) mod sockets;
 pub(crate) mod tasks;
 pub(crate) mod trace;

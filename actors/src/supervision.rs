@@ -1,5 +1,6 @@
 //! The supervision tree: the root, the supervisors of tenants and of services, and the actor that runs a machine.
 
+pub(crate) mod handle;
 pub(crate) mod intensity;
 pub(crate) mod machine_actor;
 pub(crate) mod registry;

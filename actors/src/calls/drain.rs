@@ -6,10 +6,9 @@ use std::time::{Duration, Instant};
 
 use tandem_state::Command;
 use tandem_switching::call::Input;
-use tandem_switching::context::Surroundings;
 
+use crate::calls::Calls;
 use crate::calls::ports::LINGER;
-use crate::shared::Shared;
 use crate::supervision::registry::Children;
 
 /// Between two calls, so that neither the log nor their phones are flooded.
@@ -21,20 +20,20 @@ const AGAIN: Duration = Duration::from_millis(500);
 const HEARD: Duration = Duration::from_millis(300);
 
 /// The log says whether this node is to be emptied.
-pub(crate) fn follow(shared: &Arc<Shared>, on: bool) {
-    let was_on = shared.draining.swap(on, Ordering::Relaxed);
+pub(crate) fn follow(calls: &Arc<Calls>, on: bool) {
+    let was_on = calls.node.draining.swap(on, Ordering::Relaxed);
     if on && !was_on {
-        tracing::info!(calls = shared.calls.len(), "this node is emptied");
-        let shared = Arc::clone(shared);
+        tracing::info!(calls = calls.registry.len(), "this node is emptied");
+        let calls = Arc::clone(calls);
         tokio::spawn(async move {
-            while shared.is_draining() && shared.calls.len() > 0 {
-                hand_over(&shared).await;
+            while calls.node.is_draining() && calls.registry.len() > 0 {
+                hand_over(&calls).await;
                 let again = Instant::now() + AGAIN;
-                while shared.calls.len() > 0 && Instant::now() < again {
+                while calls.registry.len() > 0 && Instant::now() < again {
                     tokio::time::sleep(BETWEEN).await;
                 }
             }
-            leave_addresses(&shared).await;
+            leave_addresses(&calls).await;
         });
     } else if was_on && !on {
         tracing::info!("this node takes work again");
@@ -42,13 +41,13 @@ pub(crate) fn follow(shared: &Arc<Shared>, on: bool) {
 }
 
 /// Phones that know this node's service address alone go on at another one. Those of the last calls have heard by then where they are.
-async fn leave_addresses(shared: &Shared) {
+async fn leave_addresses(calls: &Calls) {
     tokio::time::sleep(HEARD).await;
-    while shared.is_draining() {
-        let view = shared.cluster.view();
-        let reason = view.nodes.records.get(&shared.node).map(|record| record.drain_reason.clone());
-        let again = Command::Drain { node: shared.node, on: true, reason: reason.unwrap_or_default() };
-        if shared.propose(again).await.is_some() {
+    while calls.node.is_draining() {
+        let view = calls.node.cluster.view();
+        let reason = view.nodes.records.get(&calls.node.id).map(|record| record.drain_reason.clone());
+        let again = Command::Drain { node: calls.node.id, on: true, reason: reason.unwrap_or_default() };
+        if calls.node.propose(again).await.is_some() {
             return;
         }
         tokio::time::sleep(AGAIN).await;
@@ -56,10 +55,10 @@ async fn leave_addresses(shared: &Shared) {
 }
 
 /// Asks each call once to go; where to is decided for each anew, so that they are spread. False when nobody takes any.
-pub(crate) async fn hand_over(shared: &Shared) -> bool {
-    for id in shared.calls.ids() {
-        let Some(to) = shared.cluster.view().successor_for(id, shared.node) else { return false };
-        if let Some(slot) = shared.call(id) {
+pub(crate) async fn hand_over(calls: &Calls) -> bool {
+    for id in calls.registry.ids() {
+        let Some(to) = calls.node.cluster.view().successor_for(id, calls.node.id) else { return false };
+        if let Some(slot) = calls.call(id) {
             let _ = slot.send(Input::Move { to });
         }
         tokio::time::sleep(BETWEEN).await;
@@ -77,34 +76,34 @@ const TOGETHER: Duration = Duration::from_millis(150);
 
 /// Before the end of the process, while there are calls: the others hear that this node takes none, then its calls go. False
 /// when nobody takes any.
-pub(crate) async fn leave(shared: &Arc<Shared>) -> bool {
-    let drain = Command::Drain { node: shared.node, on: true, reason: "the node stops".into() };
+pub(crate) async fn leave(calls: &Arc<Calls>) -> bool {
+    let drain = Command::Drain { node: calls.node.id, on: true, reason: "the node stops".into() };
     let emptied = async {
-        let _ = tokio::time::timeout(TOLD, shared.propose(drain)).await;
+        let _ = tokio::time::timeout(TOLD, calls.node.propose(drain)).await;
         tokio::time::sleep(TOGETHER).await;
-        if shared.calls.len() == 0 {
+        if calls.registry.len() == 0 {
             return;
         }
-        while shared.calls.len() > 0 {
-            if !hand_over(shared).await {
+        while calls.registry.len() > 0 {
+            if !hand_over(calls).await {
                 return;
             }
             tokio::time::sleep(BETWEEN).await;
         }
-        leave_addresses(shared).await;
+        leave_addresses(calls).await;
         // The last ones' phones still send here, until they have heard of the new owner.
         tokio::time::sleep(LINGER).await;
     };
     let _ = tokio::time::timeout(LEAVE, emptied).await;
-    shared.cluster.view().successor(shared.node).is_some()
+    calls.node.cluster.view().successor(calls.node.id).is_some()
 }
 
 /// Where all nodes stop at once, one that is done stays for what the others end: their phones may be reached by it, and the log
 /// wants a quorum.
-pub(crate) async fn stay(shared: &Shared, until: Instant) {
+pub(crate) async fn stay(calls: &Calls, until: Instant) {
     let others_end = || {
-        let view = shared.cluster.view();
-        view.successor(shared.node).is_none() && !view.calls.active.is_empty()
+        let view = calls.node.cluster.view();
+        view.successor(calls.node.id).is_none() && !view.calls.active.is_empty()
     };
     while others_end() && Instant::now() < until {
         tokio::time::sleep(BETWEEN).await;

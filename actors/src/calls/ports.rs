@@ -1,33 +1,28 @@
 //! How machines' outputs are carried out.
 
-use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_callflow::{Event, Question};
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_media::quality::Impairment;
 use tandem_state::config::Taken;
-use tandem_state::{CallId, Cause, Command, Flow, NodeEpoch, Quality, TenantId};
+use tandem_state::{CallId, Cause, Command, NodeEpoch, Quality, TenantId};
 use tandem_switching::call::{self, Chore, Wanted};
 use tandem_switching::failover::takeover;
-use tandem_switching::registrar::nat_keepalive;
-use tandem_switching::registrar::registration::{self, BindingId};
-use tandem_switching::{Call, Now, Registration, features, routing};
+use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{Session, SessionCounters};
 
-use crate::calls::{self, webhooks};
-use crate::media::{fax, prompts};
-use crate::registrations;
-use crate::shared::Shared;
+use crate::calls::hangup::hang_up_elsewhere;
+use crate::calls::{Calls, webhooks};
+use crate::media::{fax, open_end, prompts};
 use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
 use crate::supervision::slot::Slot;
-use crate::switch::hang_up_elsewhere;
 
 /// A call's way to the world.
 pub(crate) struct CallPorts {
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) calls: Arc<Calls>,
     pub(crate) call: CallId,
     tenant: TenantId,
     /// The lease under which this node has the call. With the lease's end the call is another's, or over.
@@ -45,7 +40,7 @@ impl Ports for CallPorts {
     const KIND: &'static str = "call";
 
     fn now(&self) -> Now {
-        self.shared.now()
+        self.calls.node.now()
     }
 
     fn tenant(&self) -> TenantId {
@@ -58,11 +53,11 @@ impl Ports for CallPorts {
 
     fn carry_out(&self, slot: &Arc<Slot<Call>>, output: call::Output) {
         // Once this node has the call again, what is asked and answered is the present machine's.
-        if output == call::Output::Abandon && !self.shared.calls.is_present(&self.call, slot) {
+        if output == call::Output::Abandon && !self.calls.registry.is_present(&self.call, slot) {
             return;
         }
         match slot.with(|call| call.sort(self.epoch, output)) {
-            Ok(inputs) => inputs.into_iter().for_each(|input| self.shared.endpoints.tell(input)),
+            Ok(inputs) => inputs.into_iter().for_each(|input| self.calls.endpoints.tell(input)),
             Err(chore) => self.do_chore(slot, chore),
         }
     }
@@ -70,31 +65,31 @@ impl Ports for CallPorts {
     fn ended(member: &Member<Self>) {
         let ports = &member.ports;
         tracing::info!(call = %ports.call, tenant = %ports.tenant, "call over");
-        ports.shared.recordings.forget_name(call::name_of(ports.call));
-        ports.shared.faxes.forget(ports.call);
-        ports.shared.let_go(&member.slot);
+        ports.calls.media.recordings.forget_name(call::name_of(ports.call));
+        ports.calls.media.faxes.wires.forget(ports.call);
+        ports.calls.let_go(&member.slot);
     }
 
     /// It ends with a CDR by a machine that does nothing else.
     fn given_up(member: &Member<Self>) {
-        calls::abandon(member);
+        super::abandon(member);
     }
 }
 
 impl CallPorts {
-    pub(crate) fn new(shared: Arc<Shared>, call: &Call, media: Session) -> Self {
+    pub(crate) fn new(calls: Arc<Calls>, call: &Call, media: Session) -> Self {
         let (tenant, epoch) = (call.tenant(), call.node_epoch());
         let (plans, lingers) = (Arc::default(), AtomicBool::new(false));
-        let first_sequence = call.first_sequence(shared.now());
-        CallPorts { shared, call: call.id(), tenant, epoch, media, first_sequence, plans, lingers }
+        let first_sequence = call.first_sequence(calls.node.now());
+        CallPorts { calls, call: call.id(), tenant, epoch, media, first_sequence, plans, lingers }
     }
 
     fn do_chore(&self, slot: &Arc<Slot<Call>>, chore: Chore) {
         match chore {
-            Chore::Send { ref message, .. } if !self.shared.may_say(self.epoch, message) => {}
+            Chore::Send { ref message, .. } if !self.calls.node.may_say(self.epoch, message) => {}
             Chore::Send { message, flow } => {
                 // An ACK that is lost is asked for again by the far end's next 2xx.
-                let _ = self.shared.send(&flow, message.bytes().clone());
+                let _ = self.calls.sockets.send(&flow, message.bytes().clone());
             }
             Chore::Propose { what, command } => self.propose(slot, what, *command),
             Chore::OpenEnds(count) => {
@@ -102,41 +97,42 @@ impl CallPorts {
                 slot.answer(call::Input::Ends(ends));
             }
             Chore::Seek(wanted) if wanted.instead_of.is_some() => self.seek_when_known(slot, *wanted),
-            Chore::Seek(wanted) => seek(&self.shared, &self.media, slot, &wanted),
+            Chore::Seek(wanted) => seek(&self.calls, &self.media, slot, &wanted),
             Chore::Feature(request) => self.feature(slot, request),
             Chore::SetMedia(plan) => self.set_media(plan),
             // Of calls the log has decided that.
             Chore::Record { taken, .. }
                 if matches!(*taken, Taken::Message(_))
-                    && !self.shared.cluster.view().has_storage(self.tenant, 0) =>
+                    && !self.calls.node.cluster.view().has_storage(self.tenant, 0) =>
             {
                 slot.answer(call::Input::Told(Event::Full));
             }
             Chore::Record { recording, epoch, taken } => {
-                self.shared.recordings.begin(recording, self.tenant, epoch, *taken);
+                self.calls.media.recordings.begin(recording, self.tenant, epoch, *taken);
             }
             Chore::Fax(fax) => {
                 let (from, to) = slot.with(|call| call.parties());
                 let line = fax::Line { tenant: self.tenant, call: self.call, from, to };
-                fax::begin(&self.shared, Arc::clone(slot), line, fax);
+                fax::begin(&self.calls.media.faxes, Arc::clone(slot), line, fax);
             }
-            Chore::RecordName => self.shared.recordings.begin_name(call::name_of(self.call)),
+            Chore::RecordName => self.calls.media.recordings.begin_name(call::name_of(self.call)),
             Chore::Question { number, question } => self.ask_server(slot, number, *question),
-            Chore::Recorded(recording) => self.shared.recordings.over(&self.shared, recording),
+            Chore::Recorded(recording) => self.calls.media.recordings.over(recording),
             Chore::CloseMedia => self.close_media(slot),
             Chore::LeaveMedia => self.lingers.store(true, Ordering::Relaxed),
             Chore::PassOnHangUp(cause) => self.hang_up_elsewhere(cause),
-            Chore::Avoid(address) => self.shared.hops.avoid(address),
-            Chore::Forget(leg) => self.shared.dialogs.forget(leg.into(), slot),
+            Chore::Avoid(address) => self.calls.env.hops.avoid(address),
+            Chore::Forget(leg) => self.calls.env.dialogs.forget(leg.into(), slot),
         }
     }
 
     fn feature(&self, slot: &Arc<Slot<Call>>, request: features::Request) {
-        let response = self.shared.decide(|known| slot.with(|call| features::handle(known, call, request)));
+        let response =
+            self.calls.env.decide(|known| slot.with(|call| features::handle(known, call, request)));
         if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
-            let (shared, slot, call) = (Arc::clone(&self.shared), Arc::clone(slot), self.call);
+            let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
             tokio::spawn(async move {
-                let outcome = shared.propose(command).await;
+                let outcome = calls.node.propose(command).await;
                 if let Some(Err(refusal)) = &outcome {
                     tracing::warn!(%call, %refusal, "a feature request was refused");
                 }
@@ -150,9 +146,9 @@ impl CallPorts {
     fn ask_server(&self, slot: &Arc<Slot<Call>>, number: u32, question: Question) {
         let (from, to) = slot.with(|call| call.parties());
         let asked = webhooks::Asked { call: self.call, tenant: self.tenant, from, to };
-        let (shared, slot) = (Arc::clone(&self.shared), Arc::clone(slot));
+        let (calls, slot) = (Arc::clone(&self.calls), Arc::clone(slot));
         tokio::spawn(async move {
-            let answer = webhooks::ask(&shared, asked, question).await;
+            let answer = webhooks::ask(&calls.webhooks, asked, question).await;
             slot.answer(call::Input::ServerAnswered { number, answer });
         });
     }
@@ -161,20 +157,21 @@ impl CallPorts {
     fn set_media(&self, mut plan: MediaPlan) {
         let number = self.plans.fetch_add(1, Ordering::SeqCst) + 1;
         plan.first_sequence = Some(self.first_sequence);
-        self.shared.recordings.put_name_into(&mut plan, call::name_of(self.call));
-        self.shared.faxes.put_into(&mut plan, self.call);
-        let to_load = self.shared.sounds.put_into(&mut plan, &self.shared.cluster.view(), self.tenant);
+        self.calls.media.recordings.put_name_into(&mut plan, call::name_of(self.call));
+        self.calls.media.faxes.wires.put_into(&mut plan, self.call);
+        let to_load =
+            self.calls.media.prompts.put_into(&mut plan, &self.calls.node.cluster.view(), self.tenant);
         if to_load.is_empty() {
             return apply(self.call, &self.media, plan);
         }
         apply(self.call, &self.media, plan.clone().without_clips());
-        let (shared, media, plans) = (Arc::clone(&self.shared), self.media.clone(), Arc::clone(&self.plans));
+        let (calls, media, plans) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(&self.plans));
         let (call, tenant) = (self.call, self.tenant);
         tokio::spawn(async move {
-            prompts::load(&shared, to_load).await;
+            prompts::load(&calls.media.prompts, to_load).await;
             // A later plan stands.
             if plans.load(Ordering::SeqCst) == number {
-                shared.sounds.put_into(&mut plan, &shared.cluster.view(), tenant);
+                calls.media.prompts.put_into(&mut plan, &calls.node.cluster.view(), tenant);
                 apply(call, &media, plan);
             }
         });
@@ -182,19 +179,19 @@ impl CallPorts {
 
     /// The consultation may be another node's, and younger than what this one has applied.
     fn seek_when_known(&self, slot: &Arc<Slot<Call>>, wanted: Wanted) {
-        let (shared, media, slot) = (Arc::clone(&self.shared), self.media.clone(), Arc::clone(slot));
+        let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
         tokio::spawn(async move {
-            if let Ok(position) = shared.cluster.read_index().await {
-                shared.cluster.wait_applied(position, APPLIED_WAIT).await;
+            if let Ok(position) = calls.node.cluster.read_index().await {
+                calls.node.cluster.wait_applied(position, APPLIED_WAIT).await;
             }
-            seek(&shared, &media, &slot, &wanted);
+            seek(&calls, &media, &slot, &wanted);
         });
     }
 
     fn propose(&self, slot: &Arc<Slot<Call>>, what: call::Proposal, command: Command) {
-        let (shared, slot, call) = (Arc::clone(&self.shared), Arc::clone(slot), self.call);
+        let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
         tokio::spawn(async move {
-            let outcome = shared.propose(command).await;
+            let outcome = calls.node.propose(command).await;
             if let Some(Err(refusal)) = &outcome {
                 tracing::info!(%call, ?what, %refusal, "the log refused");
             }
@@ -203,9 +200,9 @@ impl CallPorts {
     }
 
     fn hang_up_elsewhere(&self, cause: Cause) {
-        let (shared, call) = (Arc::clone(&self.shared), self.call);
+        let (calls, call) = (Arc::clone(&self.calls), self.call);
         tokio::spawn(async move {
-            if let Err(error) = hang_up_elsewhere(&shared, call, cause).await {
+            if let Err(error) = hang_up_elsewhere(&calls.node, call, cause).await {
                 tracing::warn!(%call, %error, "a call that is another node's now is not ended, as was wanted here");
             }
         });
@@ -236,7 +233,7 @@ impl CallPorts {
     /// Relaying any longer would pull phones that send to the source of their last packet back to this node.
     async fn until_media_has_moved(&self) {
         let Some(here) = self.media.local_rtp(EndId(0)) else { return };
-        while takeover::has_media_at(&self.shared.cluster.view(), self.call, here.ip()) {
+        while takeover::has_media_at(&self.calls.node.cluster.view(), self.call, here.ip()) {
             tokio::time::sleep(LINGER_POLL).await;
         }
         tokio::time::sleep(IN_FLIGHT).await;
@@ -244,21 +241,15 @@ impl CallPorts {
 }
 
 /// Each phone's leg is known before anything can come of it.
-fn seek(shared: &Shared, media: &Session, slot: &Arc<Slot<Call>>, wanted: &Wanted) {
+fn seek(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, wanted: &Wanted) {
     let (call, tenant) = slot.with(|call| (call.id(), call.tenant()));
     let mut free = wanted.ends.iter().copied();
     let open = || free.next().or_else(|| open_end(media));
-    let sought = shared.decide(|known| routing::seek(known, tenant, wanted, open));
+    let sought = calls.env.decide(|known| routing::seek(known, tenant, wanted, open));
     let dialogs = || sought.iter().flat_map(|sought| &sought.phones).map(|phone| phone.leg.into());
-    shared.trace.call(call, dialogs().collect());
-    shared.dialogs.insert(dialogs().collect(), slot);
+    calls.sockets.trace.call(call, dialogs().collect());
+    calls.env.dialogs.insert(dialogs().collect(), slot);
     slot.answer(call::Input::Found(sought));
-}
-
-/// One more end of the media session.
-pub(crate) fn open_end(media: &Session) -> Option<(EndId, SocketAddr)> {
-    let end = media.add_end().ok()?;
-    Some((end, media.local_rtp(end)?))
 }
 
 fn apply(call: CallId, media: &Session, plan: MediaPlan) {
@@ -289,101 +280,5 @@ fn figures(counters: &SessionCounters) -> Quality {
         longest_gap_ms: worst.longest_gap_ms,
         caller_packets,
         callee_packets,
-    }
-}
-
-/// A registration's way to the world.
-pub(crate) struct RegistrationPorts {
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) id: Arc<BindingId>,
-    flow: Mutex<Option<Flow>>,
-}
-
-impl Ports for RegistrationPorts {
-    type Machine = Registration;
-    const KIND: &'static str = "registration";
-
-    fn now(&self) -> Now {
-        self.shared.now()
-    }
-
-    fn tenant(&self) -> TenantId {
-        self.id.tenant
-    }
-
-    fn name(&self) -> String {
-        self.id.number.clone()
-    }
-
-    fn ended(member: &Member<Self>) {
-        registrations::ended(member);
-    }
-
-    fn carry_out(&self, slot: &Arc<Slot<Registration>>, output: registration::Output) {
-        match output {
-            registration::Output::Propose(command) => self.propose(slot, *command),
-            registration::Output::Ask => self.ask(slot),
-            registration::Output::Unanswered => {
-                metrics::counter!("tandem_qualify_unanswered_total").increment(1);
-            }
-        }
-    }
-}
-
-impl RegistrationPorts {
-    pub(crate) fn new(shared: Arc<Shared>, id: Arc<BindingId>) -> Self {
-        RegistrationPorts { shared, id, flow: Mutex::default() }
-    }
-
-    /// The way to the phone.
-    pub(crate) fn flow(&self) -> Option<Flow> {
-        self.flow.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    /// The phone is reached by this flow from now on.
-    pub(crate) fn reached_by(&self, flow: Option<&Flow>) {
-        let mut present = self.flow.lock().unwrap_or_else(PoisonError::into_inner);
-        self.shared.connections.moved(&self.id, present.as_ref(), flow);
-        *present = flow.cloned();
-    }
-
-    fn propose(&self, slot: &Arc<Slot<Registration>>, command: Command) {
-        let (shared, slot) = (Arc::clone(&self.shared), Arc::clone(slot));
-        tokio::spawn(async move {
-            let outcome = shared.propose(command).await;
-            slot.answer(registration::Input::Proposed(outcome));
-        });
-    }
-
-    /// Not while this node may not act, nor while phones that come back need it more.
-    fn ask(&self, slot: &Arc<Slot<Registration>>) {
-        match self.is_asked(Arc::clone(&self.id)) {
-            true => metrics::counter!("tandem_qualify_asked_total").increment(1),
-            false => {
-                metrics::counter!("tandem_qualify_skipped_total").increment(1);
-                slot.answer(registration::Input::NotAsked);
-            }
-        }
-    }
-
-    fn is_asked(&self, id: Arc<BindingId>) -> bool {
-        let shared = &self.shared;
-        let now_ms = shared.now().steady_ms;
-        if !shared.lease.holds() || shared.is_log_short() {
-            return false;
-        }
-        let view = shared.cluster.view();
-        let row = (id.tenant, id.number.clone(), id.key.clone());
-        let binding = view.registrations.bindings.get(&row);
-        let Some(binding) = binding.filter(|binding| view.holder_of(&binding.spec.flow) == shared.node)
-        else {
-            return false;
-        };
-        let (sent_by, token) = (routing::sent_by(&view, &binding.spec.flow), shared.draw());
-        let question = nat_keepalive::question(binding, &sent_by, &shared.settings.product, token);
-        let Some(question) = question.filter(|_| shared.questions.begin(now_ms, token, id)) else {
-            return false;
-        };
-        shared.send_here(&binding.spec.flow, question.bytes().clone()).is_ok()
     }
 }

@@ -12,44 +12,45 @@ use tandem_switching::failover::takeover::{self, Succession};
 use tandem_transport::clock::{Clock, SystemClock};
 use tandem_transport::rtp::{Session, SessionCounters, SessionId};
 
+use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
-use crate::shared::{Shared, ends};
+use crate::media::ends;
 
 /// Goes on with a call that is this node's since the log said so; `is_proven`: its former owner's process has ended.
-pub(crate) fn take_over(shared: &Arc<Shared>, id: CallId, is_proven: bool) {
-    let view = shared.cluster.view();
-    let Some(record) = view.calls.active.get(&id).filter(|call| call.owner == shared.node) else { return };
-    if let Some(slot) = shared.call(id) {
+pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
+    let view = calls.node.cluster.view();
+    let Some(record) = view.calls.active.get(&id).filter(|call| call.owner == calls.node.id) else { return };
+    if let Some(slot) = calls.call(id) {
         if slot.with(Call::epoch) == record.epoch {
             return;
         }
         // The call was this node's, then another's, and is this node's again, before the former machine has ended.
-        shared.let_go(&slot);
+        calls.let_go(&slot);
     }
-    let known = shared.known(&view);
+    let known = calls.env.known(&view);
     let succession = Succession::new(&known, record, is_proven);
     let is_talking = succession.as_ref().is_some_and(Succession::is_up);
-    let Some((call, media)) = succession.and_then(|succession| begin(shared, &known, succession)) else {
+    let Some((call, media)) = succession.and_then(|succession| begin(calls, &known, succession)) else {
         tracing::error!(call = %id, "this node can't go on with a call of a lost node: it is ended");
         metrics::counter!("tandem_calls_not_taken_over_total").increment(1);
-        return shared.end_in_log(id);
+        return calls.end_in_log(id);
     };
     tracing::info!(call = %id, epoch = %call.epoch(), is_proven, "this node goes on with the call");
     metrics::counter!("tandem_calls_taken_over_total").increment(1);
-    shared.adrift.insert(id);
+    calls.adrift.insert(id);
     let taken_us = SystemClock.monotonic_us();
     let session = media.id();
-    let ports = CallPorts::new(Arc::clone(shared), &call, media);
-    shared.start_call(call, ports);
+    let ports = CallPorts::new(Arc::clone(calls), &call, media);
+    calls.start_call(call, ports);
     if is_talking {
-        tokio::spawn(measured(Arc::clone(shared), id, session, taken_us));
+        tokio::spawn(measured(Arc::clone(calls), id, session, taken_us));
     }
 }
 
 /// `None` when there are no ports, or the call can't go on.
-fn begin(shared: &Shared, known: &Known<'_>, succession: Succession) -> Option<(Call, Session)> {
-    let media = shared.media.open(succession.ends()).ok()?;
-    let call = succession.begin(known, &ends(&media), &shared.settings);
+fn begin(calls: &Calls, known: &Known<'_>, succession: Succession) -> Option<(Call, Session)> {
+    let media = calls.media.engine.open(succession.ends()).ok()?;
+    let call = succession.begin(known, &ends(&media), &calls.settings);
     if call.is_none() {
         drop(media.close());
     }
@@ -61,18 +62,19 @@ const LOOKS: [(Duration, u32); 2] = [(Duration::from_millis(100), 30), (Duration
 
 /// Measures a takeover: how long until both phones knew of it, and until each was heard here. A phone that holds is never heard;
 /// one that can't be told in all this time is counted.
-async fn measured(shared: Arc<Shared>, id: CallId, session: SessionId, taken_us: u64) {
+async fn measured(calls: Arc<Calls>, id: CallId, session: SessionId, taken_us: u64) {
     let (mut is_told, mut is_heard) = (false, false);
     let pauses = LOOKS.into_iter().flat_map(|(pause, times)| (0..times).map(move |_| pause));
     for pause in pauses {
         tokio::time::sleep(pause).await;
-        let Some(slot) = shared.call(id) else { return };
+        let Some(slot) = calls.call(id) else { return };
         let now_us = SystemClock.monotonic_us();
         if !is_told && slot.with(|call| call.legs_adrift().next().is_none()) {
             is_told = true;
             metrics::histogram!("tandem_takeover_seconds").record(seconds(taken_us, now_us));
         }
-        let heard = shared.media.session(session).and_then(|session| heard_since(&session.last_counters()));
+        let heard =
+            calls.media.engine.session(session).and_then(|session| heard_since(&session.last_counters()));
         if let Some(heard_us) = heard.filter(|_| !is_heard) {
             is_heard = true;
             metrics::histogram!("tandem_takeover_audio_seconds").record(seconds(taken_us, heard_us));
@@ -97,34 +99,34 @@ fn heard_since(counters: &SessionCounters) -> Option<u64> {
 }
 
 /// A node is lost: calls of this node that reach a phone by it try other ways.
-pub(crate) fn flow_node_lost(shared: &Shared, node: NodeId) {
-    for (id, slot) in shared.calls.ids().into_iter().filter_map(|id| Some((id, shared.call(id)?))) {
-        let inputs = shared.decide(|known| slot.with(|call| takeover::flow_node_lost(known, call, node)));
+pub(crate) fn flow_node_lost(calls: &Calls, node: NodeId) {
+    for (id, slot) in calls.registry.ids().into_iter().filter_map(|id| Some((id, calls.call(id)?))) {
+        let inputs = calls.env.decide(|known| slot.with(|call| takeover::flow_node_lost(known, call, node)));
         for input in inputs {
-            shared.adrift.insert(id);
+            calls.adrift.insert(id);
             let _ = slot.send(input);
         }
     }
 }
 
 /// A lost node's sockets are open again: phones that it reached and nobody could tell where their calls are, are told by it.
-pub(crate) fn flow_node_back(shared: &Shared, node: NodeId) {
-    tell_adrift(shared, |known, call| takeover::flow_node_back(known, call, node));
+pub(crate) fn flow_node_back(calls: &Calls, node: NodeId) {
+    tell_adrift(calls, |known, call| takeover::flow_node_back(known, call, node));
 }
 
 /// A phone registered: if it talks in a call that it was not told of yet, it is told by this way.
-pub(crate) fn came_back(shared: &Shared, binding: &Binding) {
-    tell_adrift(shared, |known, call| takeover::came_back(known, call, binding));
+pub(crate) fn came_back(calls: &Calls, binding: &Binding) {
+    tell_adrift(calls, |known, call| takeover::came_back(known, call, binding));
 }
 
 /// Tells something to each call of which a phone was not told yet where it is.
-fn tell_adrift(shared: &Shared, inputs: impl Fn(&Known<'_>, &Call) -> Vec<Input>) {
-    for id in shared.adrift.all() {
-        let Some(slot) = shared.call(id) else { continue };
+fn tell_adrift(calls: &Calls, inputs: impl Fn(&Known<'_>, &Call) -> Vec<Input>) {
+    for id in calls.adrift.all() {
+        let Some(slot) = calls.call(id) else { continue };
         if slot.with(|call| call.legs_adrift().next().is_none()) {
-            shared.adrift.remove(id);
+            calls.adrift.remove(id);
         }
-        let inputs = shared.decide(|known| slot.with(|call| inputs(known, call)));
+        let inputs = calls.env.decide(|known| slot.with(|call| inputs(known, call)));
         for input in inputs {
             let _ = slot.send(input);
         }

@@ -4,11 +4,9 @@ use std::sync::{Arc, OnceLock};
 
 use serde_json::{Map, Value, json};
 use tandem_callflow::{Answer, Question, Span};
-use tandem_state::config::InnerNetwork;
+use tandem_cluster::Cluster;
 use tandem_state::{CallId, Party, TenantId};
 use tandem_transport::http::{Web, WebError};
-
-use crate::shared::Shared;
 
 /// For whom a server is asked.
 pub(crate) struct Asked {
@@ -18,14 +16,31 @@ pub(crate) struct Asked {
     pub(crate) to: Party,
 }
 
-/// Made when the first one is asked.
-#[derive(Default)]
-pub(crate) struct Servers(OnceLock<Web>);
+pub(crate) struct Servers {
+    cluster: Cluster,
+    /// Built on first use, because that loads the system's CA certificates.
+    web: OnceLock<Web>,
+}
+
+impl Servers {
+    pub(crate) fn new(cluster: Cluster) -> Servers {
+        Servers { cluster, web: OnceLock::new() }
+    }
+
+    fn web(&self) -> Result<&Web, WebError> {
+        if let Some(web) = self.web.get() {
+            return Ok(web);
+        }
+        let cluster = self.cluster.clone();
+        let web = Web::new(Arc::new(move |address| cluster.view().allows_inner_address(address)))?;
+        Ok(self.web.get_or_init(|| web))
+    }
+}
 
 /// What the server says; an empty answer if it fails, which the flow has a step for.
-pub(crate) async fn ask(shared: &Arc<Shared>, asked: Asked, question: Question) -> Answer {
+pub(crate) async fn ask(servers: &Servers, asked: Asked, question: Question) -> Answer {
     let began = std::time::Instant::now();
-    let answer = post(shared, &asked, &question).await;
+    let answer = post(servers, &asked, &question).await;
     metrics::histogram!("tandem_flow_http_seconds").record(began.elapsed().as_secs_f64());
     match answer {
         Ok(answer) => read(answer),
@@ -38,28 +53,13 @@ pub(crate) async fn ask(shared: &Arc<Shared>, asked: Asked, question: Question) 
     }
 }
 
-/// By which customers' servers are reached.
-pub(crate) fn web(shared: &Arc<Shared>) -> Result<&Web, WebError> {
-    if let Some(web) = shared.servers.0.get() {
-        return Ok(web);
-    }
-    let view = Arc::downgrade(shared);
-    let web = Web::new(Arc::new(move |address| {
-        let Some(shared) = view.upgrade() else { return false };
-        let state = shared.cluster.view();
-        let mut inner = state.all_of::<InnerNetwork>(TenantId::PROVIDER);
-        inner.any(|inner| inner.addresses().is_some_and(|network| network.has(address)))
-    }))?;
-    Ok(shared.servers.0.get_or_init(|| web))
-}
-
-async fn post(shared: &Arc<Shared>, asked: &Asked, question: &Question) -> Result<Value, WebError> {
+async fn post(servers: &Servers, asked: &Asked, question: &Question) -> Result<Value, WebError> {
     let values: Map<String, Value> =
         question.values.iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
     let (call, from, to) = (asked.call.to_string(), &asked.from.number, &asked.to.number);
     let body = json!({ "call": call, "from": from, "to": to, "values": values });
     let Span(within_ms) = question.timeout;
-    web(shared)?.post(&question.url, &body, std::time::Duration::from_millis(within_ms)).await
+    servers.web()?.post(&question.url, &body, std::time::Duration::from_millis(within_ms)).await
 }
 
 /// `{"outcome": "passed", "values": {"mark": 87}}`

@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_callflow::{Event, Fax};
+use tandem_cluster::Cluster;
 use tandem_media::external::Wire;
 use tandem_media::plan::{MediaPlan, NodePlan};
 use tandem_state::config::{Message, Object, Taken};
@@ -25,7 +26,7 @@ use tokio::time::{Instant, timeout};
 
 use self::frames::Frames;
 use self::pipes::Pipes;
-use crate::shared::Shared;
+use crate::node::random;
 use crate::supervision::slot::Slot;
 
 /// The program, beside this one or where programs are.
@@ -48,9 +49,14 @@ const REPORT_MAX: u64 = 4_096;
 const AT_ONCE: usize = 200;
 const AT_ONCE_OF_TENANT: usize = 50;
 
+pub(crate) struct Faxes {
+    pub(crate) cluster: Cluster,
+    pub(crate) wires: Wires,
+}
+
 /// The wires of calls that this node has.
 #[derive(Default)]
-pub(crate) struct Faxes(Mutex<HashMap<CallId, (TenantId, Wire)>>);
+pub(crate) struct Wires(Mutex<HashMap<CallId, (TenantId, Wire)>>);
 
 /// Whose it is.
 pub(crate) struct Line {
@@ -60,7 +66,7 @@ pub(crate) struct Line {
     pub(crate) to: Party,
 }
 
-impl Faxes {
+impl Wires {
     /// Puts the call's wire where its plan has one.
     pub(crate) fn put_into(&self, plan: &mut MediaPlan, call: CallId) {
         for node in &mut plan.nodes {
@@ -96,11 +102,11 @@ impl Faxes {
 }
 
 /// The wire is there at once. The call in `slot` is told how the fax goes.
-pub(crate) fn begin(shared: &Arc<Shared>, slot: Arc<Slot<Call>>, line: Line, fax: Fax) {
-    let (shared, wire) = (Arc::clone(shared), shared.faxes.admit(line.tenant, line.call));
+pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, line: Line, fax: Fax) {
+    let (faxes, wire) = (Arc::clone(faxes), faxes.wires.admit(line.tenant, line.call));
     tokio::spawn(async move {
         let (call, tenant) = (line.call, line.tenant);
-        let outcome = async { run(shared, &slot, line, fax, wire?).await }.await;
+        let outcome = async { run(faxes, &slot, line, fax, wire?).await }.await;
         match &outcome {
             Ok(()) => metrics::counter!("tandem_faxes_total", "result" => "ok").increment(1),
             Err(error) => {
@@ -114,7 +120,7 @@ pub(crate) fn begin(shared: &Arc<Shared>, slot: Arc<Slot<Call>>, line: Line, fax
 
 /// Ends as soon as the outcome is known: a fax that was delivered must not be sent again because its receiver hung up first.
 async fn run(
-    shared: Arc<Shared>,
+    faxes: Arc<Faxes>,
     slot: &Arc<Slot<Call>>,
     line: Line,
     fax: Fax,
@@ -123,8 +129,8 @@ async fn run(
     let watched = Arc::clone(&wire);
     let program = tokio::spawn(async move {
         // Not by the call's id: a former owner on this machine may have left a folder.
-        let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", shared.draw()));
-        let outcome = carry_out(&shared, &line, &fax, &wire, &folder).await;
+        let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", random()));
+        let outcome = carry_out(&faxes, &line, &fax, &wire, &folder).await;
         let _ = tokio::fs::remove_dir_all(&folder).await;
         outcome
     });
@@ -142,7 +148,7 @@ async fn run(
 }
 
 async fn carry_out(
-    shared: &Arc<Shared>,
+    faxes: &Arc<Faxes>,
     line: &Line,
     fax: &Fax,
     wire: &Frames,
@@ -151,7 +157,7 @@ async fn carry_out(
     tokio::fs::DirBuilder::new().mode(0o700).create(folder).await?;
     let sends = !fax.sends.is_empty();
     if sends {
-        draw(shared, line.tenant, &fax.sends, folder).await?;
+        draw(faxes, line.tenant, &fax.sends, folder).await?;
     }
     // A sender shows the number that he calls from, a receiver the one that was called.
     let own = if sends { &line.from } else { &line.to };
@@ -165,11 +171,11 @@ async fn carry_out(
         .env_clear();
     let missing = |error: io::Error| io::Error::new(error.kind(), format!("{PROGRAM}: {error}"));
     let mut program = program.spawn().map_err(missing)?;
-    let said = speak(shared, line.call, wire, &mut program).await?;
+    let said = speak(faxes, line.call, wire, &mut program).await?;
     let pages = said.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
     let is_whole = said.starts_with("ok ");
     if !sends && pages > 0 {
-        take(shared, line, &fax.of, (pages, is_whole), folder).await?;
+        take(faxes, line, &fax.of, (pages, is_whole), folder).await?;
     }
     if is_whole { Ok(()) } else { Err(io::Error::other(said)) }
 }
@@ -187,11 +193,11 @@ fn beside_this_one() -> PathBuf {
 }
 
 /// Makes pages of a document.
-async fn draw(shared: &Arc<Shared>, tenant: TenantId, document: &str, folder: &Path) -> io::Result<()> {
-    let hash = shared.cluster.view().find::<Object>(tenant, document).map(|object| object.hash);
+async fn draw(faxes: &Arc<Faxes>, tenant: TenantId, document: &str, folder: &Path) -> io::Result<()> {
+    let hash = faxes.cluster.view().find::<Object>(tenant, document).map(|object| object.hash);
     let hash = hash.ok_or_else(|| io::Error::other(format!("there is no document {document}")))?;
     let bytes =
-        shared.cluster.file(hash).await?.ok_or_else(|| io::Error::other("no node has the document"))?;
+        faxes.cluster.file(hash).await?.ok_or_else(|| io::Error::other("no node has the document"))?;
     let path = folder.join("document.pdf");
     tokio::fs::write(&path, bytes).await?;
     let mut program = Command::new(DRAWS);
@@ -202,14 +208,14 @@ async fn draw(shared: &Arc<Shared>, tenant: TenantId, document: &str, folder: &P
 }
 
 /// Hands on what is heard and said until the program has done, or the call is over. Gives its last line.
-async fn speak(shared: &Arc<Shared>, call: CallId, wire: &Frames, program: &mut Child) -> io::Result<String> {
+async fn speak(faxes: &Arc<Faxes>, call: CallId, wire: &Frames, program: &mut Child) -> io::Result<String> {
     let (Some(input), Some(output), Some(errors)) =
         (program.stdin.take(), program.stdout.take(), program.stderr.take())
     else {
         return Err(io::ErrorKind::BrokenPipe.into());
     };
     let (mut pipes, until) = (Pipes::new(input, output), Instant::now() + LONGEST);
-    while shared.faxes.has(call) && Instant::now() < until {
+    while faxes.wires.has(call) && Instant::now() < until {
         if !matches!(timeout(HANGS, pipes.exchange(wire)).await, Ok(Ok(()))) {
             break;
         }
@@ -227,18 +233,18 @@ async fn speak(shared: &Arc<Shared>, call: CallId, wire: &Frames, program: &mut 
 
 /// What came becomes a message, also where the line broke behind the first pages.
 async fn take(
-    shared: &Arc<Shared>,
+    faxes: &Arc<Faxes>,
     line: &Line,
     of: &str,
     (pages, is_whole): (u32, bool),
     folder: &Path,
 ) -> io::Result<()> {
     let pdf = tokio::fs::read(folder.join("fax.pdf")).await?;
-    let state = shared.cluster.view();
+    let state = faxes.cluster.view();
     if !state.has_storage(line.tenant, 0) {
         return Err(io::Error::other("the tenant's storage is used up"));
     }
-    let now = shared.cluster.now();
+    let now = faxes.cluster.now();
     let message = Message {
         id: Message::id_of(now, line.call, 0),
         extension: of.to_owned(),
@@ -246,14 +252,14 @@ async fn take(
         name: line.from.name.clone(),
         time: now,
         call: line.call,
-        sound: shared.cluster.keep_file(pdf).await.map_err(io::Error::other)?,
+        sound: faxes.cluster.keep_file(pdf).await.map_err(io::Error::other)?,
         pages,
         gaps: u32::from(!is_whole),
         ..Message::default()
     };
     let kept = recording::keep(&state, line.tenant, Taken::Message(message));
     let (principal, key, command) = kept.ok_or_else(|| io::Error::other("its tenant is gone"))?;
-    let committed = shared.cluster.propose(principal, Some(key), command).await.map_err(io::Error::other)?;
+    let committed = faxes.cluster.propose(principal, Some(key), command).await.map_err(io::Error::other)?;
     committed.outcome.map(drop).map_err(|refusal| io::Error::other(refusal.to_string()))
 }
 
@@ -263,7 +269,7 @@ mod tests {
 
     #[test]
     fn one_tenant_can_not_take_all_faxes_of_a_node() {
-        let faxes = Faxes::default();
+        let faxes = Wires::default();
         let admitted = |tenant: u32| {
             let calls = (0..100).map(|call| CallId(u128::from(tenant * 100 + call)));
             calls.filter(|call| faxes.admit(TenantId(tenant), *call).is_ok()).count()

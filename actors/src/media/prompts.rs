@@ -2,16 +2,16 @@
 //! calls.
 
 use std::collections::HashMap;
+use std::hash::Hash;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_callflow::prompt;
+use tandem_cluster::Cluster;
 use tandem_media::audio;
 use tandem_media::plan::MediaPlan;
 use tandem_state::config::{Message, Object};
 use tandem_state::{FileHash, State, TenantId};
 use tandem_switching::call::{MESSAGE, NAME};
-
-use crate::shared::Shared;
 
 type Samples = Arc<[i16]>;
 
@@ -25,8 +25,8 @@ pub(crate) enum File {
 }
 
 /// Sounds that were played lately.
-#[derive(Default)]
 pub(crate) struct Sounds {
+    cluster: Cluster,
     known: Mutex<HashMap<File, Samples>>,
     /// One is decoded at a time, for all who wait for it.
     loading: tokio::sync::Mutex<()>,
@@ -36,6 +36,10 @@ pub(crate) struct Sounds {
 const SAMPLES_MAX: usize = 32 * 1024 * 1024;
 
 impl Sounds {
+    pub(crate) fn new(cluster: Cluster) -> Sounds {
+        Sounds { cluster, known: Mutex::default(), loading: tokio::sync::Mutex::default() }
+    }
+
     /// Puts the samples into a tenant's plan; gives the files that have to be loaded first. A tenant's own sound comes before the one
     /// that ships under its name; one that there is not is as good as an empty one.
     pub(crate) fn put_into(&self, plan: &mut MediaPlan, state: &State, tenant: TenantId) -> Vec<File> {
@@ -68,16 +72,16 @@ impl Sounds {
 }
 
 /// Loads those that ship before anybody waits for one.
-pub(crate) async fn prepare(shared: Arc<Shared>) {
+pub(crate) async fn prepare(sounds: Arc<Sounds>) {
     let shipped = prompt::all_shipped().map(|(name, _)| File::Shipped(name.to_owned()));
-    load(&shared, shipped.collect()).await;
+    load(&sounds, shipped.collect()).await;
 }
 
 /// Loads and decodes files. One that can't be had is as good as an empty one.
-pub(crate) async fn load(shared: &Shared, files: Vec<File>) {
+pub(crate) async fn load(sounds: &Sounds, files: Vec<File>) {
     for file in files {
-        let _loading = shared.sounds.loading.lock().await;
-        if shared.sounds.known(&file).is_some() {
+        let _loading = sounds.loading.lock().await;
+        if sounds.known(&file).is_some() {
             continue;
         }
         let decoded = match &file {
@@ -86,7 +90,7 @@ pub(crate) async fn load(shared: &Shared, files: Vec<File>) {
                 tokio::task::spawn_blocking(move || audio::of_wav(bytes?).ok())
             }
             File::Own(hash) => {
-                let bytes = shared.cluster.file(*hash).await.unwrap_or_else(|error| {
+                let bytes = sounds.cluster.file(*hash).await.unwrap_or_else(|error| {
                     tracing::error!(%hash, %error, "a sound can't be read");
                     None
                 });
@@ -94,7 +98,7 @@ pub(crate) async fn load(shared: &Shared, files: Vec<File>) {
             }
         };
         match decoded.await.ok().flatten() {
-            Some(samples) => shared.sounds.keep(file, samples.into()),
+            Some(samples) => sounds.keep(file, samples.into()),
             None => tracing::error!(?file, "there is no such sound, or it can't be played"),
         }
     }

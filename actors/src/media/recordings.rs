@@ -18,11 +18,12 @@ use tandem_switching::call::NAME;
 use tandem_switching::features::recording;
 use tokio::sync::oneshot;
 
+use crate::node::LocalNode;
 use crate::peers::messages::{Piece, Tell, decode, encode};
-use crate::shared::Shared;
 
 /// See the module.
 pub(crate) struct Recordings {
+    node: Arc<LocalNode>,
     jobs: SyncSender<Job>,
     /// Of calls that this node has, by their names in media plans.
     open: Mutex<HashMap<u128, Open>>,
@@ -70,7 +71,7 @@ const QUIET: Duration = Duration::from_secs(6);
 const LOOKS: u32 = 10;
 
 impl Recordings {
-    pub(crate) fn open(directory: PathBuf) -> io::Result<Recordings> {
+    pub(crate) fn open(node: Arc<LocalNode>, directory: PathBuf) -> io::Result<Recordings> {
         fs::create_dir_all(&directory)?;
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(&directory)? {
@@ -79,7 +80,13 @@ impl Recordings {
         }
         let (jobs, given) = sync_channel(JOBS_MAX);
         std::thread::Builder::new().name("recordings".into()).spawn(move || work(&directory, &given))?;
-        Ok(Recordings { jobs, open: Mutex::default(), names: Mutex::default(), files: Mutex::new(files) })
+        Ok(Recordings {
+            node,
+            jobs,
+            open: Mutex::default(),
+            names: Mutex::default(),
+            files: Mutex::new(files),
+        })
     }
 
     /// The next pieces of this name are of that.
@@ -109,7 +116,7 @@ impl Recordings {
     }
 
     /// Takes a piece from the media session.
-    pub(crate) fn heard(&self, shared: &Arc<Shared>, recording: u128, sound: Vec<u8>, is_last: bool) {
+    pub(crate) fn heard(self: &Arc<Self>, recording: u128, sound: Vec<u8>, is_last: bool) {
         if let Some(name) = lock(&self.names).get_mut(&recording) {
             return name.extend(sound);
         }
@@ -127,33 +134,33 @@ impl Recordings {
         let name = name_of(&piece);
         if !piece.sound.is_empty() {
             let tell = encode(&Tell::Recorded(piece.clone()));
-            keepers(shared).for_each(|node| drop(shared.cluster.tell_peer(node, tell.clone())));
-            self.write(shared, &piece);
+            keepers(&self.node).for_each(|node| drop(self.node.cluster.tell_peer(node, tell.clone())));
+            self.write(&piece);
         }
         if is_whole {
-            self.finish(shared, name);
+            self.finish(name);
         }
     }
 
     /// The call says that all of it was said.
-    pub(crate) fn over(&self, shared: &Arc<Shared>, recording: u128) {
+    pub(crate) fn over(self: &Arc<Self>, recording: u128) {
         if let Some(open) = lock(&self.open).get_mut(&recording) {
             open.is_over = true;
         }
         // Its media session may have ended before it could say the last of it.
-        let shared = Arc::clone(shared);
+        let recordings = Arc::clone(self);
         tokio::spawn(async move {
             tokio::time::sleep(LAST_PIECE).await;
-            if lock(&shared.recordings.open).contains_key(&recording) {
-                shared.recordings.heard(&shared, recording, Vec::new(), true);
+            if lock(&recordings.open).contains_key(&recording) {
+                recordings.heard(recording, Vec::new(), true);
             }
         });
     }
 
     /// Keeps a piece on this node's disk.
-    pub(crate) fn write(&self, shared: &Shared, piece: &Piece) {
+    pub(crate) fn write(&self, piece: &Piece) {
         let name = name_of(piece);
-        if !shared.cluster.has_room() {
+        if !self.node.cluster.has_room() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
                 recording = name,
@@ -183,13 +190,13 @@ impl Recordings {
     }
 
     /// Makes it a message now.
-    fn finish(&self, shared: &Arc<Shared>, name: String) {
+    fn finish(self: &Arc<Self>, name: String) {
         match lock(&self.files).get_mut(&name) {
             Some(on_disk) => on_disk.is_over = true,
             None => return,
         }
-        let shared = Arc::clone(shared);
-        tokio::spawn(async move { shared.recordings.keep(&shared, &name, true).await });
+        let recordings = Arc::clone(self);
+        tokio::spawn(async move { recordings.keep(&name, true).await });
     }
 
     /// Those that nobody has written for a while, each with whether nothing more is to come.
@@ -204,7 +211,7 @@ impl Recordings {
     }
 
     /// Makes a message of a recording that is over. What can't be done now is tried again later.
-    async fn keep(&self, shared: &Arc<Shared>, name: &str, is_over: bool) {
+    async fn keep(&self, name: &str, is_over: bool) {
         let (reply, read) = oneshot::channel();
         if self.jobs.try_send(Job::Read(name.to_owned(), reply)).is_err() {
             return;
@@ -218,7 +225,7 @@ impl Recordings {
         };
         // Who has nothing, or nothing that makes a message, decides for himself alone.
         let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.forget(name) };
-        let view = shared.cluster.view();
+        let view = self.node.cluster.view();
         if !is_over && !recording::is_left(&view, &taken) {
             return;
         }
@@ -236,10 +243,10 @@ impl Recordings {
             return;
         }
         let Some((taken, sound)) = recording::whole(sorted) else { return self.forget(name) };
-        if put(shared, tenant, taken, &sound).await {
+        if put(&self.node, tenant, taken, &sound).await {
             self.forget(name);
             let tell = encode(&Tell::Kept(name.to_owned()));
-            keepers(shared).for_each(|node| drop(shared.cluster.tell_peer(node, tell.clone())));
+            keepers(&self.node).for_each(|node| drop(self.node.cluster.tell_peer(node, tell.clone())));
         }
     }
 
@@ -253,10 +260,10 @@ impl Recordings {
 }
 
 /// Whether it is in the state, or can never be.
-async fn put(shared: &Shared, tenant: TenantId, taken: Taken, said: &[u8]) -> bool {
+async fn put(local: &LocalNode, tenant: TenantId, taken: Taken, said: &[u8]) -> bool {
     let id = taken.id().to_owned();
     let longest = said.get(..SECONDS_MAX * 8_000).unwrap_or(said);
-    let sound = match shared.cluster.keep_file(audio::wav_of(longest, taken.channels())).await {
+    let sound = match local.cluster.keep_file(audio::wav_of(longest, taken.channels())).await {
         Ok(sound) => sound,
         Err(error) => {
             tracing::warn!(id, %error, "a recording waits on this node's disk");
@@ -264,10 +271,10 @@ async fn put(shared: &Shared, tenant: TenantId, taken: Taken, said: &[u8]) -> bo
         }
     };
     let taken = taken.heard_as(sound);
-    let Some((principal, key, command)) = recording::keep(&shared.cluster.view(), tenant, taken) else {
+    let Some((principal, key, command)) = recording::keep(&local.cluster.view(), tenant, taken) else {
         return true;
     };
-    match shared.cluster.propose(principal, Some(key), command).await {
+    match local.cluster.propose(principal, Some(key), command).await {
         Ok(committed) => {
             match committed.outcome {
                 Ok(_) => tracing::info!(id, "a recording is kept"),
@@ -289,9 +296,9 @@ async fn put(shared: &Shared, tenant: TenantId, taken: Taken, said: &[u8]) -> bo
 }
 
 /// The other full nodes.
-fn keepers(shared: &Shared) -> impl Iterator<Item = NodeId> {
-    let view = shared.cluster.view();
-    let others = view.nodes.records.values().filter(|node| node.id != shared.node && node.role == Role::Full);
+fn keepers(local: &LocalNode) -> impl Iterator<Item = NodeId> {
+    let view = local.cluster.view();
+    let others = view.nodes.records.values().filter(|node| node.id != local.id && node.role == Role::Full);
     others.map(|node| node.id).collect::<Vec<_>>().into_iter()
 }
 
@@ -300,14 +307,14 @@ fn name_of(piece: &Piece) -> String {
 }
 
 /// Looks after what others, or a former process, left behind.
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(recordings: Arc<Recordings>) {
     loop {
         tokio::time::sleep(LOOK).await;
-        if !shared.lease.holds() {
+        if !recordings.node.lease.holds() {
             continue;
         }
-        for (name, is_over) in shared.recordings.quiet() {
-            shared.recordings.keep(&shared, &name, is_over).await;
+        for (name, is_over) in recordings.quiet() {
+            recordings.keep(&name, is_over).await;
         }
     }
 }

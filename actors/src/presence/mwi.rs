@@ -10,18 +10,30 @@ use tandem_switching::presence::{instant_message, mwi};
 use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::routing;
 
+use crate::node::random;
 use crate::presence::instant_messages;
-use crate::shared::Shared;
+use crate::sip::client::Client;
 
 /// A change is told so often, after these times: it goes over UDP, and nobody repeats it.
 const TOLD: [Duration; 3] = [Duration::ZERO, Duration::from_secs(2), Duration::from_secs(8)];
 /// A phone hears that it is registered before it hears of messages.
 const AFTER_REGISTRATION: Duration = Duration::from_millis(200);
 
+pub(crate) struct Mwi {
+    client: Client,
+    lit: Lit,
+}
+
+impl Mwi {
+    pub(crate) fn new(client: Client) -> Mwi {
+        Mwi { client, lit: Lit::default() }
+    }
+}
+
 /// The phones that this node has told of messages: their lamps may be on. A phone that was away when its messages were deleted hears so
 /// when it is back.
 #[derive(Default)]
-pub(crate) struct Lit(Mutex<HashSet<BindingId>>);
+struct Lit(Mutex<HashSet<BindingId>>);
 
 /// So many are remembered.
 const LIT_MAX: usize = 100_000;
@@ -40,14 +52,14 @@ impl Lit {
 }
 
 /// Tells the phones of those whose messages have changed.
-pub(crate) fn follow(shared: &Arc<Shared>, before: &Rows<Message>, now: &Rows<Message>) {
+pub(crate) fn follow(mwi: &Arc<Mwi>, before: &Rows<Message>, now: &Rows<Message>) {
     for (tenant, number) in mwi::changed(before, now) {
-        let shared = Arc::clone(shared);
+        let mwi = Arc::clone(mwi);
         tokio::spawn(async move {
             for wait in TOLD {
                 tokio::time::sleep(wait).await;
-                let view = shared.cluster.view();
-                view.bindings_of(tenant, &number).for_each(|binding| tell(&shared, &view, binding));
+                let view = mwi.client.node.cluster.view();
+                view.bindings_of(tenant, &number).for_each(|binding| tell(&mwi, &view, binding));
             }
         });
     }
@@ -55,37 +67,34 @@ pub(crate) fn follow(shared: &Arc<Shared>, before: &Rows<Message>, now: &Rows<Me
 
 /// A phone has registered: it is told if there are messages, or were, and gets its texts. Of one that is new here nobody knows what it
 /// shows, which matters only where there is voicemail.
-pub(crate) fn registered(shared: &Arc<Shared>, id: &BindingId, is_new: bool) {
-    let view = shared.cluster.view();
+pub(crate) fn registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
+    let view = mwi.client.node.cluster.view();
     let has_texts = !instant_message::waiting(&view, id.tenant, &id.number).is_empty();
     let is_lit = || {
-        shared.lit.with(|lit| lit.contains(id))
-            || (is_new && view.all_of::<Message>(id.tenant).next().is_some())
+        mwi.lit.with(|lit| lit.contains(id)) || (is_new && view.all_of::<Message>(id.tenant).next().is_some())
     };
     if !has_texts && !mwi::is_needed(&view, id.tenant, &id.number) && !is_lit() {
         return;
     }
-    let (shared, row) = (Arc::clone(shared), (id.tenant, id.number.clone(), id.key.clone()));
+    let (mwi, row) = (Arc::clone(mwi), (id.tenant, id.number.clone(), id.key.clone()));
     tokio::spawn(async move {
         tokio::time::sleep(AFTER_REGISTRATION).await;
-        let view = shared.cluster.view();
-        view.registrations.bindings.get(&row).into_iter().for_each(|binding| tell(&shared, &view, binding));
-        instant_messages::give(&shared, &view, row.0, &row.1);
+        let view = mwi.client.node.cluster.view();
+        view.registrations.bindings.get(&row).into_iter().for_each(|binding| tell(&mwi, &view, binding));
+        instant_messages::give(&mwi.client, &view, row.0, &row.1);
     });
 }
 
 /// Each phone is told by the node that holds its flow.
-fn tell(shared: &Shared, view: &State, binding: &Binding) {
+fn tell(mwi: &Mwi, view: &State, binding: &Binding) {
     let flow = &binding.spec.flow;
-    if view.holder_of(flow) != shared.node || !shared.lease.holds() {
+    if view.holder_of(flow) != mwi.client.node.id || !mwi.client.node.lease.holds() {
         return;
     }
-    let (sent_by, token) = (routing::sent_by(view, flow), shared.draw());
-    if let Some(notice) = mwi::notice(view, binding, &sent_by, &shared.settings.product, token) {
-        shared
-            .lit
-            .told(BindingId::of(binding), mwi::is_needed(view, binding.spec.tenant, &binding.spec.number));
+    let (sent_by, token) = (routing::sent_by(view, flow), random());
+    if let Some(notice) = mwi::notice(view, binding, &sent_by, &mwi.client.product, token) {
+        mwi.lit.told(BindingId::of(binding), mwi::is_needed(view, binding.spec.tenant, &binding.spec.number));
         // A phone that can't be reached is told when it registers.
-        let _ = shared.send_here(flow, notice.bytes().clone());
+        let _ = mwi.client.sockets.send_here(flow, notice.bytes().clone());
     }
 }

@@ -11,11 +11,12 @@ use tandem_state::{Flow, State, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::presence::blf::{self, Busy, Word};
 
-use crate::shared::Shared;
+use crate::sip::client::Client;
 
-/// See the module.
-#[derive(Default)]
-pub(crate) struct Watches(Mutex<Told>);
+pub(crate) struct Watches {
+    client: Client,
+    told: Mutex<Told>,
+}
 
 #[derive(Default)]
 struct Told {
@@ -32,50 +33,56 @@ const REMOVED_MAX: usize = 500;
 const AFTER_ANSWER: Duration = Duration::from_millis(50);
 
 impl Watches {
+    pub(crate) fn new(client: Client) -> Watches {
+        Watches { client, told: Mutex::default() }
+    }
+
     fn with<T>(&self, act: impl FnOnce(&mut Told) -> T) -> T {
-        act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        act(&mut self.told.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
 /// The log has moved on: whoever watches somebody who does something else now is told.
-pub(crate) fn follow(shared: &Shared, view: &Arc<State>) {
-    for (tenant, id) in shared.watches.with(|told| told.busy.follow(view)) {
-        view.find::<Watch>(tenant, &id).into_iter().for_each(|watch| tell(shared, view, tenant, watch, None));
+pub(crate) fn follow(watches: &Watches, view: &Arc<State>) {
+    for (tenant, id) in watches.with(|told| told.busy.follow(view)) {
+        view.find::<Watch>(tenant, &id)
+            .into_iter()
+            .for_each(|watch| tell(watches, view, tenant, watch, None));
     }
 }
 
 /// A phone has subscribed, or asked for more.
-pub(crate) fn subscribed(shared: &Arc<Shared>, tenant: TenantId, watch: Watch, flow: Flow) {
-    let shared = Arc::clone(shared);
+pub(crate) fn subscribed(watches: &Arc<Watches>, tenant: TenantId, watch: Watch, flow: Flow) {
+    let watches = Arc::clone(watches);
     tokio::spawn(async move {
         tokio::time::sleep(AFTER_ANSWER).await;
-        let view = shared.cluster.view();
-        shared.watches.with(|told| told.busy.follow(&view));
-        tell(&shared, &view, tenant, &watch, Some(&flow));
+        let view = watches.client.node.cluster.view();
+        watches.with(|told| told.busy.follow(&view));
+        tell(&watches, &view, tenant, &watch, Some(&flow));
     });
 }
 
-fn tell(shared: &Shared, view: &State, tenant: TenantId, watch: &Watch, asked_by: Option<&Flow>) {
-    let known = shared.known(view);
+fn tell(watches: &Watches, view: &State, tenant: TenantId, watch: &Watch, asked_by: Option<&Flow>) {
+    let known = watches.client.env.known(view);
     if !known.lease.holds {
         return;
     }
-    let notice = shared.watches.with(|told| {
+    let notice = watches.with(|told| {
         // Another node may have told it before: numbers rise with the time.
         let by_time = u32::try_from(known.now.cluster.since_ms(watch.since) / 10).unwrap_or(u32::MAX / 2);
         let cseq = told.last.get(&watch.id).map_or(1, |(_, last)| last + 1).max(by_time + 1);
         let word = Word { tenant, watch, asked_by, cseq };
-        let notice = blf::notice(&known, &told.busy, word, &shared.settings.product)?;
+        let notice = blf::notice(&known, &told.busy, word, &watches.client.product)?;
         told.last.insert(watch.id.clone(), (tenant, cseq));
         Some(notice)
     });
     if let Some((notice, under)) = notice.zip(known.lease.epoch) {
-        shared.endpoints.tell(Input::Request { message: notice.message, flow: notice.flow, under });
+        watches.client.endpoints.tell(Input::Request { message: notice.message, flow: notice.flow, under });
     }
 }
 
 /// What a phone says to a NOTIFY. One that knows nothing of it wants no more (RFC 6665 section 4.2.2).
-pub(crate) fn answered(shared: &Arc<Shared>, answer: &Message) {
+pub(crate) fn answered(watches: &Arc<Watches>, answer: &Message) {
     let is_final = answer
         .status()
         .is_some_and(|status| matches!(status, 404 | 405 | 410 | 416 | 480..=485 | 489 | 501 | 604));
@@ -83,25 +90,25 @@ pub(crate) fn answered(shared: &Arc<Shared>, answer: &Message) {
         .header(tandem_sip::header::Header::From)
         .and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
     let Some(id) = id.filter(|_| is_final) else { return };
-    if let Some((tenant, _)) = shared.watches.with(|told| told.last.remove(&id)) {
-        shared.remove::<Watch>(vec![(tenant, id)]);
+    if let Some((tenant, _)) = watches.with(|told| told.last.remove(&id)) {
+        watches.client.node.remove::<Watch>(vec![(tenant, id)]);
     }
 }
 
 /// The leader removes those that are over.
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(watches: Arc<Watches>) {
     loop {
         tokio::time::sleep(LOOK).await;
-        let view = shared.cluster.view();
-        shared.watches.with(|told| {
+        let view = watches.client.node.cluster.view();
+        watches.with(|told| {
             told.last.retain(|id, (tenant, _)| view.config.watches.contains_key(&(*tenant, id.clone())))
         });
-        if !shared.cluster.is_leader() {
+        if !watches.client.node.cluster.is_leader() {
             continue;
         }
-        let now = shared.cluster.now();
+        let now = watches.client.node.cluster.now();
         let over = view.config.watches.iter().filter(|(_, watch)| watch.until < now).take(REMOVED_MAX);
         let over = over.map(|(row, _)| row.clone()).collect();
-        shared.remove::<Watch>(over);
+        watches.client.node.remove::<Watch>(over);
     }
 }

@@ -9,20 +9,20 @@ use tandem_state::{Binding, NodeId, PhoneStatus, State};
 use tandem_switching::registrar::registration::BindingId;
 use tokio::task::JoinSet;
 
+use crate::environment::Environment;
 use crate::peers::messages::{Ask, Told, decode, encode};
-use crate::shared::Shared;
 
 /// A list is not held up longer by a node that is slow or gone.
 const NODE_WAIT: Duration = Duration::from_millis(500);
 
 /// For each binding in order, its node's word; every node is asked once, all at the same time.
-pub(crate) async fn phone_status(shared: &Arc<Shared>, bindings: &[Binding]) -> Vec<Option<PhoneStatus>> {
+pub(crate) async fn phone_status(env: &Arc<Environment>, bindings: &[Binding]) -> Vec<Option<PhoneStatus>> {
     let mut all: Vec<Option<PhoneStatus>> = vec![None; bindings.len()];
     let mut asks = JoinSet::new();
-    for (node, asked) in by_node(&shared.cluster.view(), bindings) {
+    for (node, asked) in by_node(&env.node.cluster.view(), bindings) {
         let (places, ids): (Vec<usize>, Vec<BindingId>) = asked.into_iter().unzip();
-        let shared = Arc::clone(shared);
-        asks.spawn(async move { (places, told(&shared, node, ids).await) });
+        let env = Arc::clone(env);
+        asks.spawn(async move { (places, told(&env, node, ids).await) });
     }
     while let Some(answer) = asks.join_next().await {
         let Ok((places, told)) = answer else { continue };
@@ -43,12 +43,12 @@ fn by_node(view: &State, bindings: &[Binding]) -> BTreeMap<NodeId, Vec<(usize, B
     by_node
 }
 
-async fn told(shared: &Shared, node: NodeId, ids: Vec<BindingId>) -> Vec<Option<PhoneStatus>> {
-    if node == shared.node {
-        return ids.iter().map(|id| shared.phone_status(id)).collect();
+async fn told(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> Vec<Option<PhoneStatus>> {
+    if node == env.node.id {
+        return ids.iter().map(|id| env.phone_status(id)).collect();
     }
     let bindings = ids.into_iter().map(|id| (id.tenant, id.number, id.key)).collect();
-    let asked = shared.cluster.call_peer(node, encode(&Ask::PhoneStatus { bindings }), NODE_WAIT).await;
+    let asked = env.node.cluster.call_peer(node, encode(&Ask::PhoneStatus { bindings }), NODE_WAIT).await;
     match asked.ok().and_then(|bytes| decode::<Told>(&bytes)) {
         Some(Told::PhoneStatus(statuses)) => statuses,
         // An older release does not know the question.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_sip::method::Method;
-use tandem_state::{Command, Flow, NodeEpoch};
+use tandem_state::{Command, NodeEpoch};
 use tandem_switching::call;
 use tandem_switching::endpoint::dialog::{DialogId, Event};
 use tandem_switching::endpoint::{Endpoint, Input, Output, Request};
@@ -16,45 +16,40 @@ use tandem_switching::registrar::{nat_keepalive, registration};
 use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::requests::{self, Joins, NewCall};
 
-use crate::calls::ports::{CallPorts, open_end};
+use crate::calls::Calls;
+use crate::calls::ports::CallPorts;
+use crate::media::{ends, open_end};
 use crate::metric::counted;
+use crate::node::random;
 use crate::peers::messages::{Tell, encode};
-use crate::presence::{instant_messages, subscriptions};
-use crate::shared::{Shared, ends};
-use crate::sip::tasks;
+use crate::presence::instant_messages;
+use crate::presence::subscriptions::{self, Watches};
+use crate::registrations::Registrations;
+use crate::sip::admission::Admission;
+use crate::sip::client::Client;
+use crate::sip::mailboxes::Order;
+use crate::sip::tasks::{self, Tasks};
 use crate::supervision::timer::Alarm;
+use crate::trunks::options_pings::Pings;
+use crate::trunks::registration::SignUps;
 
-/// What an endpoint is told.
-pub(crate) enum Order {
-    /// A message came; it counts among those that wait.
-    Message(Input),
-    /// Anything else for its machine.
-    Input(Input),
-    /// A connection of this node closed.
-    Closed(Arc<Closed>),
-    /// The armed timer fired.
-    Timer,
+/// Where an endpoint passes its outputs.
+pub(crate) struct Dispatch {
+    pub(crate) client: Client,
+    pub(crate) admission: Arc<Admission>,
+    pub(crate) calls: Arc<Calls>,
+    pub(crate) registrations: Arc<Registrations>,
+    pub(crate) tasks: Arc<Tasks>,
+    pub(crate) watches: Arc<Watches>,
+    pub(crate) pings: Arc<Pings>,
+    pub(crate) sign_ups: Arc<SignUps>,
 }
 
-/// A connection that closed. Its bindings hear of it once all endpoints have: a REGISTER that came before is not taken for a later
-/// one.
-pub(crate) struct Closed {
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) flow: Flow,
-}
-
-impl Drop for Closed {
-    fn drop(&mut self) {
-        self.shared.connection_closed(&self.flow);
-    }
-}
-
-/// See the module.
 pub(crate) struct EndpointActor;
 
 /// What the actor holds.
 pub(crate) struct Serving {
-    shared: Arc<Shared>,
+    dispatch: Arc<Dispatch>,
     /// Which of the node's endpoints this is.
     nth: usize,
     endpoint: Endpoint,
@@ -64,18 +59,18 @@ pub(crate) struct Serving {
 impl Actor for EndpointActor {
     type Msg = Order;
     type State = Serving;
-    type Arguments = (Arc<Shared>, usize);
+    type Arguments = (Arc<Dispatch>, usize);
 
     async fn pre_start(
         &self,
         myself: ActorRef<Order>,
-        (shared, nth): Self::Arguments,
+        (dispatch, nth): Self::Arguments,
     ) -> Result<Serving, ActorProcessingErr> {
-        shared.endpoints.begins(nth, myself.clone());
-        let product = shared.settings.product.clone();
-        let endpoint = Endpoint::new(product, shared.draw(), shared.endpoints.len());
+        dispatch.client.endpoints.begins(nth, myself.clone());
+        let product = dispatch.client.product.clone();
+        let endpoint = Endpoint::new(product, random(), dispatch.client.endpoints.len());
         let alarm = Alarm::new(move || drop(myself.cast(Order::Timer)));
-        Ok(Serving { shared, nth, endpoint, alarm })
+        Ok(Serving { dispatch, nth, endpoint, alarm })
     }
 
     async fn handle(
@@ -94,15 +89,15 @@ impl Serving {
     fn obey(&mut self, order: Order) {
         match order {
             Order::Message(input) => {
-                self.shared.endpoints.taken(self.nth);
+                self.dispatch.client.endpoints.taken(self.nth);
                 self.input(input);
             }
             Order::Input(input) => self.input(input),
             Order::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
             Order::Timer => {
                 self.alarm.clear();
-                let view = self.shared.cluster.view();
-                self.endpoint.handle_timeout(&self.shared.known(&view));
+                let view = self.dispatch.client.node.cluster.view();
+                self.endpoint.handle_timeout(&self.dispatch.client.env.known(&view));
             }
         }
         while let Some(output) = self.endpoint.poll_output() {
@@ -112,20 +107,20 @@ impl Serving {
 
     /// Its outputs wait to be carried out.
     fn input(&mut self, input: Input) {
-        let view = self.shared.cluster.view();
-        self.endpoint.handle_input(&self.shared.known(&view), input);
+        let view = self.dispatch.client.node.cluster.view();
+        self.endpoint.handle_input(&self.dispatch.client.env.known(&view), input);
     }
 
     fn carry_out(&mut self, output: Output) {
         match output {
             Output::Send { flow, bytes } => {
-                if self.shared.send(&flow, bytes).is_err() {
+                if self.dispatch.client.sockets.send(&flow, bytes).is_err() {
                     self.input(Input::FlowLost { flow });
                 }
             }
             Output::PassOn { owner, flow, message } => {
                 let tell = Tell::Received { flow, bytes: message.bytes().to_vec() };
-                if let Err(error) = self.shared.cluster.tell_peer(owner, encode(&tell)) {
+                if let Err(error) = self.dispatch.client.node.cluster.tell_peer(owner, encode(&tell)) {
                     tracing::debug!(%error, %owner, "a message was not passed on to its call's owner");
                 }
             }
@@ -133,9 +128,9 @@ impl Serving {
             Output::New(request) => self.receive(request),
             Output::Leased(epoch) => self.leased(epoch),
             Output::Stray(message) => {
-                let asked =
-                    nat_keepalive::token_of(&message).and_then(|token| self.shared.questions.end(token));
-                match asked.and_then(|id| self.shared.find_registration(&id)) {
+                let asked = nat_keepalive::token_of(&message)
+                    .and_then(|token| self.dispatch.registrations.questions.end(token));
+                match asked.and_then(|id| self.dispatch.registrations.find_registration(&id)) {
                     Some(slot) => drop(slot.send(registration::Input::Heard)),
                     None => metrics::counter!("tandem_sip_stray_responses_total").increment(1),
                 }
@@ -149,13 +144,13 @@ impl Serving {
             Event::Request { key, message, flow } => Some((key.clone(), message.clone(), flow.clone())),
             _ => None,
         };
-        let owner = self.shared.dialogs.owner(dialog);
+        let owner = self.dispatch.client.env.dialogs.owner(dialog);
         if let (Event::Response(answer), None) = (&event, &owner) {
             return match answer.method() {
-                Method::Notify => subscriptions::answered(&self.shared, answer),
-                Method::Message => instant_messages::answered(&self.shared, answer),
-                Method::Register => self.shared.sign_ups.answered(dialog, answer),
-                Method::Options => self.shared.pings.answered(&self.shared, dialog),
+                Method::Notify => subscriptions::answered(&self.dispatch.watches, answer),
+                Method::Message => instant_messages::answered(&self.dispatch.client, answer),
+                Method::Register => self.dispatch.sign_ups.answered(dialog, answer),
+                Method::Options => self.dispatch.pings.answered(dialog),
                 _ => {}
             };
         }
@@ -166,7 +161,9 @@ impl Serving {
     }
 
     fn leased(&self, epoch: NodeEpoch) {
-        for slot in self.shared.calls.ids().into_iter().filter_map(|id| self.shared.call(id)) {
+        for slot in
+            self.dispatch.calls.registry.ids().into_iter().filter_map(|id| self.dispatch.calls.call(id))
+        {
             let _ = slot.send(call::Input::Leased { epoch });
         }
     }
@@ -174,9 +171,9 @@ impl Serving {
     // ---- reception ----
 
     fn receive(&mut self, request: Request) {
-        let view = self.shared.cluster.view();
-        let known = self.shared.known(&view);
-        let (_, outputs) = self.shared.receive(|reception| reception.receive(&known, request));
+        let view = self.dispatch.client.node.cluster.view();
+        let known = self.dispatch.client.env.known(&view);
+        let (_, outputs) = self.dispatch.admission.receive(|reception| reception.receive(&known, request));
         outputs.into_iter().for_each(|output| self.attend_to(output));
     }
 
@@ -190,15 +187,18 @@ impl Serving {
                     call = %refused.id, tenant = %refused.tenant, from = %refused.from.number,
                     to = %refused.to.number, cause = ?refused.cause, "call refused"
                 );
-                let view = self.shared.cluster.view();
-                tasks::run(&self.shared, Box::new(WriteCdr::of_refused(&self.shared.known(&view), *refused)));
+                let view = self.dispatch.client.node.cluster.view();
+                tasks::run(
+                    &self.dispatch.tasks,
+                    Box::new(WriteCdr::of_refused(&self.dispatch.client.env.known(&view), *refused)),
+                );
             }
-            requests::Output::Enlist(errand) => tasks::enlist(&self.shared, errand),
-            requests::Output::Refreshed(id, seconds) => self.shared.refreshed(&id, seconds),
+            requests::Output::Enlist(errand) => tasks::enlist(&self.dispatch.tasks, errand),
+            requests::Output::Refreshed(id, seconds) => self.dispatch.registrations.refreshed(&id, seconds),
             requests::Output::Propose(command) => {
                 tell_refused(&command);
-                let shared = Arc::clone(&self.shared);
-                tokio::spawn(async move { shared.propose(*command).await });
+                let dispatch = Arc::clone(&self.dispatch);
+                tokio::spawn(async move { dispatch.client.node.propose(*command).await });
             }
             requests::Output::Drop(request) => self.input(Input::Drop(request)),
             requests::Output::Count(count) => counted(count),
@@ -210,23 +210,25 @@ impl Serving {
             call = %new.id, tenant = %new.user.tenant, from = %new.user.party.number,
             to = %new.route.to.number, targets = new.route.targets.len(), "call"
         );
-        self.shared.proved(&new.request.flow);
-        let session = self.shared.media.open(new.ends()).ok();
+        self.dispatch.client.sockets.proved(&new.request.flow);
+        let session = self.dispatch.calls.media.engine.open(new.ends()).ok();
         if session.is_none() {
             metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
         }
         let key = new.request.key.clone();
-        let view = self.shared.cluster.view();
-        let (known, media) = (self.shared.known(&view), session.as_ref().map(ends).unwrap_or_default());
-        let (call, outputs) = self.shared.receive(|reception| reception.begin(&known, new, &media));
+        let view = self.dispatch.client.node.cluster.view();
+        let (known, media) =
+            (self.dispatch.client.env.known(&view), session.as_ref().map(ends).unwrap_or_default());
+        let (call, outputs) =
+            self.dispatch.admission.receive(|reception| reception.begin(&known, new, &media));
         outputs.into_iter().for_each(|output| self.attend_to(output));
         match (call, session) {
             (Some(call), Some(session)) => {
                 if let Some(dialog) = call.dialogs().next() {
                     self.endpoint.begins(key, dialog);
                 }
-                let ports = CallPorts::new(Arc::clone(&self.shared), &call, session);
-                self.shared.start_call(call, ports);
+                let ports = CallPorts::new(Arc::clone(&self.dispatch.calls), &call, session);
+                self.dispatch.calls.start_call(call, ports);
             }
             (_, session) => drop(session.map(|session| session.close())),
         }
@@ -234,18 +236,18 @@ impl Serving {
 
     /// Somebody takes a call that is up: he has a leg of it before it hears of him.
     fn join(&mut self, joins: Joins) {
-        let (shared, call) = (Arc::clone(&self.shared), joins.call);
+        let (dispatch, call) = (Arc::clone(&self.dispatch), joins.call);
         tracing::info!(%call, by = %joins.user.party.number, "a call is taken by somebody else");
-        let member = shared.calls.get(&call);
+        let member = dispatch.calls.registry.get(&call);
         let media = member.as_ref().and_then(|member| open_end(&member.ports.media));
-        let view = shared.cluster.view();
-        let known = shared.known(&view);
-        let (joiner, outputs) = shared.receive(|reception| reception.join(&known, joins, media));
+        let view = dispatch.client.node.cluster.view();
+        let known = dispatch.client.env.known(&view);
+        let (joiner, outputs) = dispatch.admission.receive(|reception| reception.join(&known, joins, media));
         outputs.into_iter().for_each(|output| self.attend_to(output));
         if let Some((joiner, member)) = joiner.zip(member) {
             let dialog = joiner.leg.into();
-            shared.trace.call(call, [dialog].into());
-            shared.dialogs.insert(vec![dialog], &member.slot);
+            dispatch.client.sockets.trace.call(call, [dialog].into());
+            dispatch.client.env.dialogs.insert(vec![dialog], &member.slot);
             member.slot.answer(call::Input::Joined(Box::new(joiner)));
         }
     }
@@ -253,7 +255,7 @@ impl Serving {
     // ---- timer ----
 
     fn arm(&mut self) {
-        let now_ms = self.shared.now().steady_ms;
+        let now_ms = self.dispatch.client.node.now().steady_ms;
         let Some(deadline_ms) = self.endpoint.poll_timeout(now_ms) else { return };
         self.alarm.set_at_latest(now_ms, deadline_ms.max(now_ms + 1).next_multiple_of(TIMER_GRAIN_MS));
     }

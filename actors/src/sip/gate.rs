@@ -1,30 +1,24 @@
 //! Authority, asked last: what a node says for its calls leaves only while it holds its lease, of requests only what no later
 //! ownership has outdated, and none of a call that is being handed over. The rules are [`tandem_switching::failover::authority`].
 
-use std::sync::{OnceLock, Weak};
+use std::sync::Arc;
 
 use tandem_cluster::{Cluster, Lease};
 use tandem_switching::failover::authority::{Asked, asked, is_outdated, may_be_said_without};
 use tandem_transport::sip::{Gate, Path};
 
-use crate::shared::Shared;
+use crate::sip::dialogs::Dialogs;
 
 /// Asks this node's lease, its view of the log, and its calls.
 pub(crate) struct Authority {
     lease: Lease,
     cluster: Cluster,
-    /// Once the node serves.
-    shared: OnceLock<Weak<Shared>>,
+    dialogs: Arc<Dialogs>,
 }
 
 impl Authority {
-    pub(crate) fn new(cluster: &Cluster) -> Self {
-        Authority { lease: cluster.lease(), cluster: cluster.clone(), shared: OnceLock::new() }
-    }
-
-    /// The calls to be asked from now on.
-    pub(crate) fn serve(&self, shared: Weak<Shared>) {
-        let _ = self.shared.set(shared);
+    pub(crate) fn new(cluster: &Cluster, dialogs: Arc<Dialogs>) -> Self {
+        Authority { lease: cluster.lease(), cluster: cluster.clone(), dialogs }
     }
 
     fn may_ask(&self, asked: &Asked) -> bool {
@@ -32,9 +26,7 @@ impl Authority {
     }
 
     fn is_held_back(&self, asked: &Asked) -> bool {
-        let shared = self.shared.get().and_then(Weak::upgrade);
-        let owner = shared.and_then(|shared| shared.dialogs.owner(asked.leg.into()));
-        owner.is_some_and(|owner| owner.holds_back(asked))
+        self.dialogs.owner(asked.leg.into()).is_some_and(|owner| owner.holds_back(asked))
     }
 }
 

@@ -9,9 +9,6 @@ use ractor::ActorRef;
 use tandem_state::Flow;
 use tandem_switching::endpoint::Input;
 
-use crate::shared::Shared;
-use crate::sip::endpoint::{Closed, Order};
-
 /// Messages that wait for all of them at most; more are dropped like packets on a full link.
 const WAITING_MAX: u64 = 20_000;
 /// Of these, messages from hosts where no phone has proved who it is.
@@ -79,9 +76,9 @@ impl Endpoints {
         door.cast(Order::Message(input));
     }
 
-    /// A connection of this node closed.
-    pub(crate) fn closed(&self, shared: &Arc<Shared>, flow: Flow) {
-        let closed = Arc::new(Closed { shared: Arc::clone(shared), flow });
+    /// A connection of this node closed. `on_drop` runs once every endpoint has seen that.
+    pub(crate) fn closed(&self, flow: Flow, on_drop: impl Fn(&Flow) + Send + Sync + 'static) {
+        let closed = Arc::new(Closed { on_drop: Box::new(on_drop), flow });
         self.doors.iter().for_each(|door| door.cast(Order::Closed(Arc::clone(&closed))));
     }
 
@@ -99,5 +96,30 @@ impl Door {
         if let Some(actor) = self.actor.read().unwrap_or_else(PoisonError::into_inner).as_ref() {
             let _ = actor.cast(order);
         }
+    }
+}
+
+/// What an endpoint is told.
+pub(crate) enum Order {
+    /// A message came; it counts among those that wait.
+    Message(Input),
+    /// Anything else for its machine.
+    Input(Input),
+    /// A connection of this node closed.
+    Closed(Arc<Closed>),
+    /// The armed timer fired.
+    Timer,
+}
+
+/// A connection that closed. Its bindings hear of it once all endpoints have: a REGISTER that came before is not taken for a later
+/// one.
+pub(crate) struct Closed {
+    on_drop: Box<dyn Fn(&Flow) + Send + Sync>,
+    pub(crate) flow: Flow,
+}
+
+impl Drop for Closed {
+    fn drop(&mut self) {
+        (self.on_drop)(&self.flow);
     }
 }

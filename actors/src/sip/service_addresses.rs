@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tandem_state::{Command, Refusal};
+use tandem_transport::sip::SipTransport;
 use tokio::sync::watch;
 
-use crate::shared::Shared;
+use crate::node::LocalNode;
 
 /// What a node has to do with service addresses.
 #[derive(Debug, Clone, Default)]
@@ -36,16 +37,16 @@ const LOOK: Duration = Duration::from_millis(1);
 const AGAIN: Duration = Duration::from_millis(200);
 
 /// Makes the addresses at which this node listens those that the log gives it.
-pub(crate) async fn follow(shared: &Shared) {
-    let view = shared.cluster.view();
-    let held = view.nodes.service_addresses.iter().filter(|(_, known)| known.holder == shared.node);
+pub(crate) async fn follow(node: &LocalNode, transport: &SipTransport, service: &Service) {
+    let view = node.cluster.view();
+    let held = view.nodes.service_addresses.iter().filter(|(_, known)| known.holder == node.id);
     let held: Vec<IpAddr> = held.map(|(address, _)| *address).collect();
-    if *shared.service.wanted.borrow() == held {
+    if *service.wanted.borrow() == held {
         return;
     }
     tracing::info!(?held, "service addresses of this node");
-    shared.transport.hold(&held);
-    shared.service.wanted.send_replace(held.clone());
+    transport.hold(&held);
+    service.wanted.send_replace(held.clone());
     let until = Instant::now() + ARRIVES;
     while !held.iter().all(|address| is_here(*address)) {
         if Instant::now() > until {
@@ -54,7 +55,7 @@ pub(crate) async fn follow(shared: &Shared) {
         }
         tokio::time::sleep(LOOK).await;
     }
-    shared.service.ready.send_replace(held);
+    service.ready.send_replace(held);
 }
 
 /// Whether the kernel lets a socket have it.
@@ -63,20 +64,20 @@ pub(crate) fn is_here(address: IpAddr) -> bool {
 }
 
 /// Waits until this node can speak from an address, which the log may have given it a moment ago.
-pub(crate) async fn is_ready(shared: &Shared, address: IpAddr) -> bool {
-    let mut ready = shared.service.ready.subscribe();
+pub(crate) async fn is_ready(service: &Service, address: IpAddr) -> bool {
+    let mut ready = service.ready.subscribe();
     let there = ready.wait_for(|ready| ready.contains(&address));
     matches!(tokio::time::timeout(ARRIVES, there).await, Ok(Ok(_)))
 }
 
 /// Says under each lease that this node's sockets are open: it has its own addresses again then.
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(node: Arc<LocalNode>, service: Service) {
     let mut said = None;
     loop {
-        let epoch = shared.cluster.lease().epoch().filter(|_| shared.lease.holds());
+        let epoch = node.cluster.lease().epoch().filter(|_| node.lease.holds());
         if let Some(node_epoch) = epoch.filter(|epoch| said != Some(*epoch)) {
-            let addresses = shared.service.own.clone();
-            match shared.propose(Command::ServePhones { node_epoch, addresses }).await {
+            let addresses = service.own.clone();
+            match node.propose(Command::ServePhones { node_epoch, addresses }).await {
                 Some(Ok(_)) => said = epoch,
                 // Until the last node of an older release is gone.
                 Some(Err(Refusal::NotInForce { .. })) | None => {}

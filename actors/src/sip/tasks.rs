@@ -8,86 +8,101 @@ use std::time::Duration;
 use tandem_switching::endpoint;
 use tandem_switching::requests::task::{Errand, Input, Output};
 
-use crate::presence::subscriptions;
+use crate::environment::Environment;
+use crate::node::LocalNode;
+use crate::presence::subscriptions::{self, Watches};
+use crate::registrations::Registrations;
 use crate::registrations::phone_status::phone_status;
-use crate::shared::Shared;
+use crate::sip::admission::Admission;
+use crate::sip::mailboxes::Endpoints;
 
 /// How long a node may take to apply what a quorum had acknowledged.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(2);
 
+pub(crate) struct Tasks {
+    pub(crate) node: Arc<LocalNode>,
+    pub(crate) env: Arc<Environment>,
+    pub(crate) endpoints: Arc<Endpoints>,
+    pub(crate) admission: Arc<Admission>,
+    pub(crate) registrations: Arc<Registrations>,
+    pub(crate) watches: Arc<Watches>,
+}
+
 /// Runs an errand to its end.
-pub(crate) fn run(shared: &Arc<Shared>, mut errand: Box<dyn Errand>) {
-    let shared = Arc::clone(shared);
-    tokio::spawn(async move { drive(&shared, &mut *errand).await });
+pub(crate) fn run(tasks: &Arc<Tasks>, mut errand: Box<dyn Errand>) {
+    let tasks = Arc::clone(tasks);
+    tokio::spawn(async move { drive(&tasks, &mut *errand).await });
 }
 
 /// Runs one that has a place in the line for the log.
-pub(crate) fn enlist(shared: &Arc<Shared>, mut errand: Box<dyn Errand>) {
-    let place = Place(Arc::clone(shared));
+pub(crate) fn enlist(tasks: &Arc<Tasks>, mut errand: Box<dyn Errand>) {
+    let place = Place(Arc::clone(tasks));
     tokio::spawn(async move {
-        let shared = &place.0;
-        let turn = shared.turns.acquire().await;
-        shared.decide(|known| errand.handle_input(known, Input::Turn));
-        drive(shared, &mut *errand).await;
+        let tasks = &place.0;
+        let turn = tasks.admission.turns.acquire().await;
+        tasks.env.decide(|known| errand.handle_input(known, Input::Turn));
+        drive(tasks, &mut *errand).await;
         drop(turn);
     });
 }
 
 /// A place of one registration; given back when it is dropped, whatever became of it.
-struct Place(Arc<Shared>);
+struct Place(Arc<Tasks>);
 
 impl Drop for Place {
     fn drop(&mut self) {
-        let now_ms = self.0.now().steady_ms;
-        self.0.receive(|reception| reception.intake.done(now_ms));
+        let now_ms = self.0.node.now().steady_ms;
+        self.0.admission.receive(|reception| reception.intake.done(now_ms));
     }
 }
 
 /// Brings the gauges of the line up to date.
 #[expect(clippy::cast_precision_loss, reason = "gauges are floats; counts stay far below 2^52")]
-pub(crate) fn refresh_gauges(shared: &Shared) {
-    let ((in_hand, rate, in_flight_max), _) = shared.receive(|reception| {
+pub(crate) fn refresh_gauges(tasks: &Tasks) {
+    let ((in_hand, rate, in_flight_max), _) = tasks.admission.receive(|reception| {
         let intake = &reception.intake;
         (intake.in_hand(), intake.rate(), intake.in_flight_max())
     });
-    let in_flight = in_flight_max.saturating_sub(shared.turns.available_permits());
+    let in_flight = in_flight_max.saturating_sub(tasks.admission.turns.available_permits());
     metrics::gauge!("tandem_register_in_flight").set(in_flight as f64);
     metrics::gauge!("tandem_register_queue").set(in_hand.saturating_sub(in_flight) as f64);
     metrics::gauge!("tandem_register_rate").set(rate as f64);
 }
 
-async fn drive(shared: &Arc<Shared>, errand: &mut dyn Errand) {
+async fn drive(tasks: &Arc<Tasks>, errand: &mut dyn Errand) {
     while !errand.is_finished() {
         if let Some(output) = errand.poll_output() {
-            if let Some(input) = carry_out(shared, output).await {
-                shared.decide(|known| errand.handle_input(known, input));
+            if let Some(input) = carry_out(tasks, output).await {
+                tasks.env.decide(|known| errand.handle_input(known, input));
             }
             continue;
         }
         let Some(at_ms) = errand.poll_timeout() else { return };
-        tokio::time::sleep(Duration::from_millis(at_ms.saturating_sub(shared.now().steady_ms))).await;
-        shared.decide(|known| errand.handle_timeout(known));
+        tokio::time::sleep(Duration::from_millis(at_ms.saturating_sub(tasks.node.now().steady_ms))).await;
+        tasks.env.decide(|known| errand.handle_timeout(known));
     }
 }
 
-async fn carry_out(shared: &Arc<Shared>, output: Output) -> Option<Input> {
+async fn carry_out(tasks: &Arc<Tasks>, output: Output) -> Option<Input> {
     match output {
-        Output::Propose(command) => return Some(Input::Proposed(shared.propose(*command).await)),
+        Output::Propose(command) => return Some(Input::Proposed(tasks.node.propose(*command).await)),
         Output::CatchUp => {
-            let acknowledged = shared.cluster.read_index().await;
+            let acknowledged = tasks.node.cluster.read_index().await;
             let is_there = match acknowledged {
-                Ok(position) => shared.cluster.wait_applied(position, CATCH_UP_WAIT).await,
+                Ok(position) => tasks.node.cluster.wait_applied(position, CATCH_UP_WAIT).await,
                 Err(_) => false,
             };
             return Some(Input::CaughtUp(is_there));
         }
-        Output::AskPhones(bindings) => return Some(Input::Phones(phone_status(shared, &bindings).await)),
+        Output::AskPhones(bindings) => return Some(Input::Phones(phone_status(&tasks.env, &bindings).await)),
         Output::Answer(request, answer) => {
-            shared.endpoints.tell(endpoint::Input::Answer { request: *request, answer });
+            tasks.endpoints.tell(endpoint::Input::Answer { request: *request, answer });
         }
-        Output::Bound(binding, granted_s) => shared.hold(&binding, Some(granted_s)),
-        Output::Refreshed(id, seconds) => shared.refreshed(&id, seconds),
-        Output::Notify(tenant, watch, flow) => subscriptions::subscribed(shared, tenant, *watch, flow),
+        Output::Bound(binding, granted_s) => tasks.registrations.hold(&binding, Some(granted_s)),
+        Output::Refreshed(id, seconds) => tasks.registrations.refreshed(&id, seconds),
+        Output::Notify(tenant, watch, flow) => {
+            subscriptions::subscribed(&tasks.watches, tenant, *watch, flow)
+        }
     }
     None
 }

@@ -14,8 +14,8 @@ use tandem_state::{CallId, ClusterTime, Flow, NodeId};
 use tandem_switching::endpoint::dialog::DialogId;
 use tokio::task::JoinSet;
 
+use crate::node::LocalNode;
 use crate::peers::messages::{Ask, Told, decode, encode};
-use crate::shared::Shared;
 
 /// Octets of messages that are kept.
 const OCTETS_MAX: usize = 8 << 20;
@@ -197,10 +197,10 @@ fn masked(text: &str) -> String {
 }
 
 /// What all nodes have of it, in the order of time. What belongs to a call is known where its owner is, so they are asked twice.
-pub(crate) async fn trace(shared: &Arc<Shared>, mut wanted: Wanted) -> Vec<Traced> {
+pub(crate) async fn trace(local: &Arc<LocalNode>, own: &Trace, mut wanted: Wanted) -> Vec<Traced> {
     let mut all = Vec::new();
     for _ in 0..2 {
-        let found = ask_all(shared, &wanted).await;
+        let found = ask_all(local, own, &wanted).await;
         let call_ids: BTreeSet<String> =
             found.iter().flat_map(|found| found.call_ids.iter().cloned()).collect();
         all = found.into_iter().flat_map(|found| found.messages).collect();
@@ -213,19 +213,19 @@ pub(crate) async fn trace(shared: &Arc<Shared>, mut wanted: Wanted) -> Vec<Trace
     all
 }
 
-async fn ask_all(shared: &Arc<Shared>, wanted: &Wanted) -> Vec<Found> {
+async fn ask_all(local: &Arc<LocalNode>, own: &Trace, wanted: &Wanted) -> Vec<Found> {
     let mut asks = JoinSet::new();
-    for node in shared.cluster.view().nodes.records.keys().copied().filter(|node| *node != shared.node) {
-        let (shared, ask) = (Arc::clone(shared), encode(&Ask::Trace { wanted: wanted.clone() }));
+    for node in local.cluster.view().nodes.records.keys().copied().filter(|node| *node != local.id) {
+        let (local, ask) = (Arc::clone(local), encode(&Ask::Trace { wanted: wanted.clone() }));
         asks.spawn(async move {
-            let told = shared.cluster.call_peer(node, ask, NODE_WAIT).await.ok()?;
+            let told = local.cluster.call_peer(node, ask, NODE_WAIT).await.ok()?;
             match decode::<Told>(&told)? {
                 Told::Trace(found) => Some(found),
                 _ => None,
             }
         });
     }
-    let mut found = vec![shared.trace.find(shared.node, wanted)];
+    let mut found = vec![own.find(local.id, wanted)];
     while let Some(told) = asks.join_next().await {
         found.extend(told.ok().flatten());
     }

@@ -1,6 +1,6 @@
 //! The machines of a node, of every kind alike: found by what names them, and run by supervisors that know no kind.
 //!
-//! A new kind of machine needs its [`Ports`], and a [`Registry`] in `Shared::registries`.
+//! A new kind of machine needs its [`Ports`], and a [`Registry`] in `Supervision::registries`.
 
 use std::borrow::Borrow;
 use std::collections::HashMap;
@@ -105,10 +105,6 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
         self.read().get(id).cloned()
     }
 
-    pub(crate) fn contains(&self, id: &K) -> bool {
-        self.read().contains_key(id)
-    }
-
     pub(crate) fn ids(&self) -> Vec<K> {
         self.read().keys().cloned().collect()
     }
@@ -157,7 +153,7 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
 }
 
 /// A registry to whoever does not ask what kind it holds.
-pub(crate) trait Children {
+pub(crate) trait Children: Send + Sync {
     /// As a label.
     fn kind(&self) -> &'static str;
     /// How many there are.
@@ -166,7 +162,7 @@ pub(crate) trait Children {
     fn all(&self) -> Vec<Arc<dyn Child>>;
 }
 
-impl<K: Clone + Eq + Hash, P: Ports> Children for Registry<K, P> {
+impl<K: Clone + Eq + Hash + Send + Sync, P: Ports> Children for Registry<K, P> {
     fn kind(&self) -> &'static str {
         P::KIND
     }
@@ -177,5 +173,18 @@ impl<K: Clone + Eq + Hash, P: Ports> Children for Registry<K, P> {
 
     fn all(&self) -> Vec<Arc<dyn Child>> {
         self.read().values().map(|member| Arc::new(member.clone()) as Arc<dyn Child>).collect()
+    }
+}
+
+/// A registry for readers that do not know its ports.
+pub(crate) trait Machines<Id, M: Machine>: Children {
+    fn slot(&self, id: &Id) -> Option<Arc<Slot<M>>>;
+}
+
+impl<Id: Eq + Hash, K: Borrow<Id> + Clone + Eq + Hash + Send + Sync, P: Ports> Machines<Id, P::Machine>
+    for Registry<K, P>
+{
+    fn slot(&self, id: &Id) -> Option<Arc<Slot<P::Machine>>> {
+        self.get(id).map(|member| member.slot)
     }
 }

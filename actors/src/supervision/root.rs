@@ -5,10 +5,11 @@ use std::sync::Arc;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tandem_transport::rtp::Event;
 
-use crate::follower::Follower;
-use crate::media::MediaControl;
-use crate::shared::Shared;
-use crate::sip::endpoint::EndpointActor;
+use crate::calls::Calls;
+use crate::calls::media_events::MediaControl;
+use crate::follower::{Follower, Followers};
+use crate::sip::endpoint::{Dispatch, EndpointActor};
+use crate::supervision::handle::Supervision;
 use crate::supervision::intensity::Intensity;
 use crate::supervision::tenants::Tenants;
 
@@ -18,6 +19,14 @@ const SPAN_MS: u64 = 60_000;
 
 pub(crate) struct Node;
 
+/// The arguments of the root's children.
+pub(crate) struct Handles {
+    pub(crate) supervision: Arc<Supervision>,
+    pub(crate) dispatch: Arc<Dispatch>,
+    pub(crate) followers: Arc<Followers>,
+    pub(crate) calls: Arc<Calls>,
+}
+
 /// What the root is told.
 pub(crate) enum FromMedia {
     /// By the media workers.
@@ -25,7 +34,7 @@ pub(crate) enum FromMedia {
 }
 
 pub(crate) struct Tree {
-    shared: Arc<Shared>,
+    handles: Handles,
     children: Vec<(ActorId, Kind)>,
     media: Option<ActorRef<Event>>,
     intensity: Intensity,
@@ -54,17 +63,17 @@ impl Kind {
 impl Actor for Node {
     type Msg = FromMedia;
     type State = Tree;
-    type Arguments = Arc<Shared>;
+    type Arguments = Handles;
 
     async fn pre_start(
         &self,
         myself: ActorRef<FromMedia>,
-        shared: Arc<Shared>,
+        handles: Handles,
     ) -> Result<Tree, ActorProcessingErr> {
         let intensity = Intensity::new(RESTARTS_MAX, SPAN_MS);
-        let mut tree = Tree { shared, children: Vec::new(), media: None, intensity };
+        let mut tree = Tree { handles, children: Vec::new(), media: None, intensity };
         // Tenants first: the follower finds bindings that want actors.
-        let endpoints = (0..tree.shared.endpoints.len()).map(Kind::Endpoint);
+        let endpoints = (0..tree.handles.dispatch.client.endpoints.len()).map(Kind::Endpoint);
         let kinds = std::iter::once(Kind::Tenants).chain(endpoints).chain([Kind::Media, Kind::Follower]);
         for kind in kinds.collect::<Vec<_>>() {
             tree.start(kind, myself.get_cell()).await?;
@@ -96,7 +105,7 @@ impl Actor for Node {
         let (_, kind) = tree.children.swap_remove(at);
         tracing::error!(kind = kind.name(), %error, "an actor panicked and starts again");
         metrics::counter!("tandem_actor_restarts_total", "kind" => kind.name()).increment(1);
-        if !tree.intensity.allow(tree.shared.now().steady_ms) {
+        if !tree.intensity.allow(tree.handles.supervision.node.now().steady_ms) {
             tracing::error!("too many panics: the node stops, to be started clean");
             std::process::exit(EXIT_BROKEN);
         }
@@ -109,15 +118,23 @@ const EXIT_BROKEN: i32 = 70;
 
 impl Tree {
     async fn start(&mut self, kind: Kind, supervisor: ActorCell) -> Result<(), ActorProcessingErr> {
-        let shared = Arc::clone(&self.shared);
+        let Handles { supervision, dispatch, followers, calls } = &self.handles;
         let id = match kind {
             Kind::Endpoint(nth) => {
-                Actor::spawn_linked(None, EndpointActor, (shared, nth), supervisor).await?.0.get_id()
+                Actor::spawn_linked(None, EndpointActor, (Arc::clone(dispatch), nth), supervisor)
+                    .await?
+                    .0
+                    .get_id()
             }
-            Kind::Follower => Actor::spawn_linked(None, Follower, shared, supervisor).await?.0.get_id(),
-            Kind::Tenants => Actor::spawn_linked(None, Tenants, shared, supervisor).await?.0.get_id(),
+            Kind::Follower => {
+                Actor::spawn_linked(None, Follower, Arc::clone(followers), supervisor).await?.0.get_id()
+            }
+            Kind::Tenants => {
+                Actor::spawn_linked(None, Tenants, Arc::clone(supervision), supervisor).await?.0.get_id()
+            }
             Kind::Media => {
-                let (media, _) = Actor::spawn_linked(None, MediaControl, shared, supervisor).await?;
+                let (media, _) =
+                    Actor::spawn_linked(None, MediaControl, Arc::clone(calls), supervisor).await?;
                 self.media = Some(media.clone());
                 media.get_id()
             }

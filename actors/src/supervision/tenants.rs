@@ -9,7 +9,7 @@ use std::sync::Arc;
 use ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use tandem_state::TenantId;
 
-use crate::shared::Shared;
+use crate::supervision::handle::{Adopt, Supervision};
 use crate::supervision::intensity::Intensity;
 use crate::supervision::registry::Child;
 
@@ -17,33 +17,30 @@ use crate::supervision::registry::Child;
 const RESTARTS_MAX: usize = 5;
 const SPAN_MS: u64 = 10_000;
 
-/// What both supervisors are told: start an actor for this machine.
-pub(crate) struct Adopt(pub(crate) Arc<dyn Child>);
-
 /// The supervisor of all tenants.
 pub(crate) struct Tenants;
 
 pub(crate) struct TenantsState {
-    shared: Arc<Shared>,
+    supervision: Arc<Supervision>,
     by_id: HashMap<TenantId, ActorRef<Adopt>>,
 }
 
 impl Actor for Tenants {
     type Msg = Adopt;
     type State = TenantsState;
-    type Arguments = Arc<Shared>;
+    type Arguments = Arc<Supervision>;
 
     async fn pre_start(
         &self,
         myself: ActorRef<Adopt>,
-        shared: Arc<Shared>,
+        supervision: Arc<Supervision>,
     ) -> Result<Self::State, ActorProcessingErr> {
-        shared.set_tenants(myself.clone());
+        supervision.set_tenants(myself.clone());
         // After a failure of this supervisor: everything that still has a machine.
-        for child in shared.all_children() {
+        for child in supervision.all_children() {
             myself.cast(Adopt(child))?;
         }
-        Ok(TenantsState { shared, by_id: HashMap::new() })
+        Ok(TenantsState { supervision, by_id: HashMap::new() })
     }
 
     async fn handle(
@@ -56,7 +53,7 @@ impl Actor for Tenants {
         let actor = match state.by_id.get(&tenant) {
             Some(actor) => actor.clone(),
             None => {
-                let args = (tenant, Arc::clone(&state.shared));
+                let args = (tenant, Arc::clone(&state.supervision));
                 let (actor, _) = Actor::spawn_linked(None, Tenant, args, myself.get_cell()).await?;
                 state.by_id.insert(tenant, actor.clone());
                 actor
@@ -85,7 +82,8 @@ impl Actor for Tenants {
             state.by_id.iter().filter(|(_, actor)| actor.get_id() == gone).map(|(id, _)| *id).collect();
         for tenant in lost {
             state.by_id.remove(&tenant);
-            for child in state.shared.all_children().into_iter().filter(|child| child.tenant() == tenant) {
+            for child in state.supervision.all_children().into_iter().filter(|child| child.tenant() == tenant)
+            {
                 myself.cast(Adopt(child))?;
             }
         }
@@ -98,21 +96,21 @@ pub(crate) struct Tenant;
 
 pub(crate) struct TenantState {
     tenant: TenantId,
-    shared: Arc<Shared>,
+    supervision: Arc<Supervision>,
     children: HashMap<ActorId, (Arc<dyn Child>, Intensity)>,
 }
 
 impl Actor for Tenant {
     type Msg = Adopt;
     type State = TenantState;
-    type Arguments = (TenantId, Arc<Shared>);
+    type Arguments = (TenantId, Arc<Supervision>);
 
     async fn pre_start(
         &self,
         _myself: ActorRef<Adopt>,
-        (tenant, shared): Self::Arguments,
+        (tenant, supervision): Self::Arguments,
     ) -> Result<Self::State, ActorProcessingErr> {
-        Ok(TenantState { tenant, shared, children: HashMap::new() })
+        Ok(TenantState { tenant, supervision, children: HashMap::new() })
     }
 
     async fn handle(
@@ -171,9 +169,9 @@ impl TenantState {
         tracing::error!(call = %name, kind, tenant = %self.tenant, %error, "an actor panicked and goes on from its last step");
         metrics::counter!("tandem_actor_restarts_total", "kind" => kind).increment(1);
         if let Some(poison) = child.take_poison() {
-            self.shared.keep_fixture(kind, &name, poison);
+            self.supervision.keep_fixture(kind, &name, poison);
         }
-        if !intensity.allow(self.shared.now().steady_ms) {
+        if !intensity.allow(self.supervision.node.now().steady_ms) {
             tracing::error!(call = %name, kind, "too many panics: it is given up");
             metrics::counter!("tandem_actor_given_up_total").increment(1);
             child.given_up();

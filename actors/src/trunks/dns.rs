@@ -11,7 +11,7 @@ use tandem_switching::endpoint::transport::{in_log, in_sip};
 use tandem_switching::routing::trunks::Hop;
 use tandem_transport::dns::{NameError, Names, Place, Wanted};
 
-use crate::shared::Shared;
+use crate::node::{LocalNode, random};
 
 /// How often trunks are looked through for proxies that nobody asked for yet.
 const LOOK: Duration = Duration::from_secs(1);
@@ -83,20 +83,20 @@ fn wanted(proxy: &Proxy<'_>) -> Wanted {
 }
 
 /// Keeps [`Hops`] true until the node stops. Each name is asked for by itself: one whose servers hang delays no other.
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
     let mut asked: BTreeMap<Wanted, Instant> = BTreeMap::new();
     loop {
-        let view = shared.cluster.view();
+        let view = node.cluster.view();
         let proxies = view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(Trunk::proxies);
         let names: Vec<Wanted> =
             proxies.filter(|proxy| proxy.address().is_none()).map(|proxy| wanted(&proxy)).collect();
         drop(view);
         asked.retain(|known, _| names.contains(known));
-        shared.hops.keep(&asked);
+        hops.keep(&asked);
         for name in names {
             if asked.get(&name).is_none_or(|at| at.elapsed() >= AGAIN) {
                 asked.insert(name.clone(), Instant::now());
-                tokio::spawn(ask(Arc::clone(&shared), name));
+                tokio::spawn(ask(Arc::clone(&hops), name));
             }
         }
         tokio::time::sleep(LOOK).await;
@@ -104,13 +104,13 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
 }
 
 /// Asks for one; what was known stays true while nobody answers.
-async fn ask(shared: Arc<Shared>, name: Wanted) {
+async fn ask(hops: Arc<Hops>, name: Wanted) {
     let answer = tokio::time::timeout(PATIENCE, async {
         let names = Names::of_machine()?;
-        names.locate(&name, |below| draw_below(&shared, below)).await
+        names.locate(&name, draw_below).await
     });
     match answer.await {
-        Ok(Ok(places)) => shared.hops.learn(&name, places),
+        Ok(Ok(places)) => hops.learn(&name, places),
         Ok(Err(error @ NameError::Nowhere)) => {
             tracing::warn!(host = name.host, %error, "a trunk's proxy is not found: look at its name, and at the DNS");
         }
@@ -126,6 +126,6 @@ async fn ask(shared: Arc<Shared>, name: Wanted) {
     }
 }
 
-fn draw_below(shared: &Shared, below: u32) -> u32 {
-    u32::try_from(shared.draw() % u64::from(below.max(1))).unwrap_or(0)
+fn draw_below(below: u32) -> u32 {
+    u32::try_from(random() % u64::from(below.max(1))).unwrap_or(0)
 }

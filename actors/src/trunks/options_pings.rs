@@ -13,11 +13,13 @@ use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::routing::trunks;
 
-use crate::shared::Shared;
+use crate::sip::client::Client;
 
-/// Questions without an answer.
-#[derive(Default)]
-pub(crate) struct Pings(Mutex<HashMap<DialogId, SocketAddr>>);
+pub(crate) struct Pings {
+    client: Client,
+    /// The OPTIONS requests without a response.
+    open: Mutex<HashMap<DialogId, SocketAddr>>,
+}
 
 /// Between two looks for trunks that are to be asked.
 const LOOK: Duration = Duration::from_secs(1);
@@ -25,54 +27,62 @@ const LOOK: Duration = Duration::from_secs(1);
 const PATIENCE: Duration = Duration::from_secs(5);
 
 impl Pings {
+    pub(crate) fn new(client: Client) -> Pings {
+        Pings { client, open: Mutex::default() }
+    }
+
     fn with<T>(&self, act: impl FnOnce(&mut HashMap<DialogId, SocketAddr>) -> T) -> T {
-        act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        act(&mut self.open.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Whoever answers is there, whatever he says.
-    pub(crate) fn answered(&self, shared: &Shared, dialog: DialogId) {
+    pub(crate) fn answered(&self, dialog: DialogId) {
         if let Some(address) = self.with(|open| open.remove(&dialog)) {
-            shared.hops.forgive(address);
+            self.client.env.hops.forgive(address);
         }
     }
 }
 
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(pings: Arc<Pings>) {
     let mut asked: HashMap<String, Instant> = HashMap::new();
     loop {
         tokio::time::sleep(LOOK).await;
-        let view = shared.cluster.view();
+        let view = pings.client.node.cluster.view();
         let trunks: Vec<&Trunk> = view.all_of::<Trunk>(TenantId::PROVIDER).collect();
         asked.retain(|name, _| trunks.iter().any(|trunk| trunk.name == *name));
         let troubled = |trunk: &&Trunk| {
-            Some(format!("{} {}", trunk.name, trunks::trouble(&shared.known(&view), trunk)?))
+            Some(format!("{} {}", trunk.name, trunks::trouble(&pings.client.env.known(&view), trunk)?))
         };
         let faults = trunks.iter().filter(|trunk| !trunk.prefixes.is_empty()).filter_map(troubled);
-        shared.cluster.warn("ways to carriers", faults, "look at the trunk's `proxy`, then ask the carrier");
+        pings.client.node.cluster.warn(
+            "ways to carriers",
+            faults,
+            "look at the trunk's `proxy`, then ask the carrier",
+        );
         for trunk in trunks {
             let Some(Span(every_ms)) = trunk.options_ping else { continue };
             let is_due = |at: &Instant| at.elapsed() >= Duration::from_millis(every_ms);
-            if shared.lease.holds() && asked.get(&trunk.name).is_none_or(is_due) {
+            if pings.client.node.lease.holds() && asked.get(&trunk.name).is_none_or(is_due) {
                 asked.insert(trunk.name.clone(), Instant::now());
-                ask(&shared, trunk);
+                ask(&pings, trunk);
             }
         }
     }
 }
 
-fn ask(shared: &Arc<Shared>, trunk: &Trunk) {
-    let view = shared.cluster.view();
-    let known = shared.known(&view);
+fn ask(pings: &Arc<Pings>, trunk: &Trunk) {
+    let view = pings.client.node.cluster.view();
+    let known = pings.client.env.known(&view);
     let Some(under) = known.lease.epoch else { return };
-    for (dialog, message, flow) in trunks::pings(&known, trunk, &shared.settings.product) {
+    for (dialog, message, flow) in trunks::pings(&known, trunk, &pings.client.product) {
         let address = flow.remote;
-        shared.pings.with(|open| open.insert(dialog, address));
-        shared.endpoints.tell(Input::Request { message, flow, under });
-        let shared = Arc::clone(shared);
+        pings.with(|open| open.insert(dialog, address));
+        pings.client.endpoints.tell(Input::Request { message, flow, under });
+        let pings = Arc::clone(pings);
         tokio::spawn(async move {
             tokio::time::sleep(PATIENCE).await;
-            if shared.pings.with(|open| open.remove(&dialog)).is_some() {
-                shared.hops.avoid(address);
+            if pings.with(|open| open.remove(&dialog)).is_some() {
+                pings.client.env.hops.avoid(address);
             }
         });
     }

@@ -10,7 +10,7 @@ use tandem_state::billing::rates::Rates;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_switching::routing::rating::{self, PriceList};
 
-use crate::shared::Shared;
+use crate::node::LocalNode;
 
 /// Between two looks for new ones.
 const LOOK: Duration = Duration::from_millis(250);
@@ -31,16 +31,16 @@ impl PriceLists {
     }
 }
 
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(node: Arc<LocalNode>, lists: Arc<PriceLists>) {
     let mut refused = BTreeSet::new();
     loop {
-        let wanted: BTreeSet<FileHash> = rating::lists(&shared.cluster.view()).collect();
-        for file in shared.price_lists.missing(&wanted) {
-            match read(&shared, file).await {
+        let wanted: BTreeSet<FileHash> = rating::lists(&node.cluster.view()).collect();
+        for file in lists.missing(&wanted) {
+            match read(&node, file).await {
                 Some(rates) => {
                     refused.remove(&file);
                     tracing::info!(%file, rows = rates.len(), "a price list is read");
-                    let mut known = shared.price_lists.0.write().unwrap_or_else(PoisonError::into_inner);
+                    let mut known = lists.0.write().unwrap_or_else(PoisonError::into_inner);
                     known.insert(file, Arc::new(rates));
                 }
                 None if refused.insert(file) => {
@@ -53,8 +53,8 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
     }
 }
 
-async fn read(shared: &Shared, file: FileHash) -> Option<Rates> {
-    let bytes = shared.cluster.file(file).await.ok()??;
+async fn read(node: &LocalNode, file: FileHash) -> Option<Rates> {
+    let bytes = node.cluster.file(file).await.ok()??;
     let decoded = tokio::task::spawn_blocking(move || decode(&bytes, Rules(NEWEST_APPLY_VERSION)).ok());
     decoded.await.ok()?
 }

@@ -11,11 +11,13 @@ use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::routing::trunks::{Said, SignUp};
 
-use crate::shared::Shared;
+use crate::sip::client::Client;
 
-/// What carriers have answered, until it is looked at.
-#[derive(Default)]
-pub(crate) struct SignUps(Mutex<Vec<(DialogId, Message)>>);
+pub(crate) struct SignUps {
+    client: Client,
+    /// The responses that arrived since the last round.
+    responses: Mutex<Vec<(DialogId, Message)>>,
+}
 
 /// Between two looks.
 const LOOK: Duration = Duration::from_millis(200);
@@ -36,38 +38,43 @@ struct Known {
 }
 
 impl SignUps {
+    pub(crate) fn new(client: Client) -> SignUps {
+        SignUps { client, responses: Mutex::default() }
+    }
+
     pub(crate) fn answered(&self, dialog: DialogId, answer: &Message) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((dialog, answer.clone()));
+        self.responses.lock().unwrap_or_else(PoisonError::into_inner).push((dialog, answer.clone()));
     }
 
     fn take(&self) -> Vec<(DialogId, Message)> {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.responses.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-pub(crate) async fn serve(shared: Arc<Shared>) {
+pub(crate) async fn serve(sign_ups: Arc<SignUps>) {
     let mut all: BTreeMap<String, Known> = BTreeMap::new();
     loop {
         tokio::time::sleep(LOOK).await;
-        for (dialog, answer) in shared.sign_ups.take() {
+        for (dialog, answer) in sign_ups.take() {
             let of = all.iter_mut().find(|(_, known)| known.sign_up.dialog == dialog);
             of.into_iter().for_each(|(trunk, known)| known.hear(trunk, &answer));
         }
-        let view = shared.cluster.view();
-        let wanted: Vec<&Trunk> = match shared.cluster.is_leader() && shared.lease.holds() {
-            true => view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.registers()).collect(),
-            false => Vec::new(),
-        };
+        let view = sign_ups.client.node.cluster.view();
+        let wanted: Vec<&Trunk> =
+            match sign_ups.client.node.cluster.is_leader() && sign_ups.client.node.lease.holds() {
+                true => view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.registers()).collect(),
+                false => Vec::new(),
+            };
         all.retain(|name, known| {
             let stays = wanted.iter().any(|trunk| trunk.name == *name);
             if !stays && let Some(trunk) = view.find::<Trunk>(TenantId::PROVIDER, name) {
-                ask(&shared, trunk, known, true);
+                ask(&sign_ups, trunk, known, true);
             }
             stays
         });
         for trunk in wanted {
             let begin = || Known {
-                sign_up: SignUp::begin(&shared.known(&view)),
+                sign_up: SignUp::begin(&sign_ups.client.env.known(&view)),
                 due: Instant::now(),
                 asked: None,
                 is_registered: false,
@@ -77,25 +84,26 @@ pub(crate) async fn serve(shared: Arc<Shared>) {
             if known.asked.take_if(|asked| asked.elapsed() >= PATIENCE).is_some() {
                 known.note(&trunk.name, Some("does not answer".to_owned()));
             }
-            let turns = known.asked.is_none() && known.sign_up.has_backup(&shared.known(&view), trunk);
+            let turns =
+                known.asked.is_none() && known.sign_up.has_backup(&sign_ups.client.env.known(&view), trunk);
             if turns || known.due <= Instant::now() {
                 (known.due, known.asked) = (Instant::now() + AGAIN, Some(Instant::now()));
-                ask(&shared, trunk, known, false);
+                ask(&sign_ups, trunk, known, false);
             }
         }
         let faults =
             all.iter().filter_map(|(trunk, known)| Some(format!("{trunk} {}", known.fault.as_ref()?)));
         let todo = "its calls may not come in: after 401, 403 or 407 look at the trunk's `auth`, else ask the carrier";
-        shared.cluster.warn("registrations at carriers", faults, todo);
+        sign_ups.client.node.cluster.warn("registrations at carriers", faults, todo);
     }
 }
 
-fn ask(shared: &Arc<Shared>, trunk: &Trunk, known: &mut Known, is_end: bool) {
-    let view = shared.cluster.view();
-    let here = shared.known(&view);
-    let request = known.sign_up.request(&here, trunk, is_end, &shared.settings.product);
+fn ask(sign_ups: &Arc<SignUps>, trunk: &Trunk, known: &mut Known, is_end: bool) {
+    let view = sign_ups.client.node.cluster.view();
+    let here = sign_ups.client.env.known(&view);
+    let request = known.sign_up.request(&here, trunk, is_end, &sign_ups.client.product);
     if let Some(((message, flow), under)) = request.zip(here.lease.epoch) {
-        shared.endpoints.tell(Input::Request { message, flow, under });
+        sign_ups.client.endpoints.tell(Input::Request { message, flow, under });
     }
 }
 

@@ -5,6 +5,7 @@ mod harness;
 mod phone;
 mod random;
 mod record;
+mod replica;
 mod show;
 mod transcripts;
 mod trunks;

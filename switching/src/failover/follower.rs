@@ -8,7 +8,7 @@ use tandem_state::config::{Appointment, Purpose};
 use tandem_state::event::{AddressMove, RoomNews, RoomStep, TapeStep};
 use tandem_state::{Binding, CallId, Cause, EventKind, Flow, NodeId, State, TenantId, UnbindReason};
 
-use crate::call::Heard;
+use crate::call::{Heard, Input};
 use crate::context::Known;
 use crate::features::{conference, monitoring, queue};
 use crate::registrar::registration::BindingId;
@@ -55,6 +55,21 @@ pub enum Order {
     FlowNodeBack(NodeId),
     /// Whether this node is to be emptied.
     Drain(bool),
+}
+
+impl Order {
+    /// The call and the input, if this order only passes an event on to a call.
+    pub fn into_input(self) -> Option<(CallId, Input)> {
+        match self {
+            Order::Turn(call, turn) => Some((call, Input::Turn(turn))),
+            Order::Tell(call, event) => Some((call, Input::Told(event))),
+            Order::Meet(call, at) => Some((call, Input::Meet { at })),
+            Order::Tape(call, what) => Some((call, Input::Taped(what))),
+            Order::Observe(call, heard) => Some((call, Input::Heard(heard))),
+            Order::HangUp(call) => Some((call, Input::HangUp(Cause::Cancelled))),
+            _ => None,
+        }
+    }
 }
 
 /// What an entry's events ask of a node, in order. What is lost goes before what is taken over.

@@ -10,12 +10,13 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::config::Callflow;
 use tandem_state::{
-    CallDirection, CallEpoch, CallId, Cause, ClusterTime, Flow, InteractionId, LegId, NodeEpoch, NodeId,
-    Party, Quality, Refusal, Reply, TenantId, Transport,
+    CallDirection, CallEpoch, CallId, Cause, ClusterTime, Command, Flow, InteractionId, LegId, NodeEpoch,
+    NodeId, Party, Quality, Refusal, Reply, TenantId, Transport,
 };
 
 use super::phone::{Phone, Words};
 use super::record::{Record, keep};
+use super::replica::Replica;
 use super::show;
 use super::trunks::{line, paid_line};
 use crate::call::{Call, Chore, Input, Output, Place, Proposal, Settings, Setup, SetupTarget, Way};
@@ -60,6 +61,14 @@ pub(super) struct Bench {
     pub(super) asked: u32,
     /// How many ends were opened for lines beside the sound.
     ends: u16,
+    /// The real state machine of a `live` transcript.
+    pub(super) replica: Option<Replica>,
+    /// A second call on the same state.
+    pub(super) other: Option<Box<Bench>>,
+    /// Inputs for the other of the two calls.
+    pub(super) for_other: Vec<Input>,
+    /// This is that second call.
+    is_second: bool,
 }
 
 impl Bench {
@@ -84,7 +93,15 @@ impl Bench {
             rung: 0,
             asked: 0,
             ends: 0,
+            replica: None,
+            other: None,
+            for_other: Vec::new(),
+            is_second: false,
         }
+    }
+
+    pub(super) fn second() -> Self {
+        Bench { is_second: true, ..Bench::new() }
     }
 
     pub(super) fn now(&self) -> Now {
@@ -107,6 +124,10 @@ impl Bench {
         match words {
             ["start", rest @ ..] => self.start(&owned(rest)),
             ["wait"] => {}
+            ["live"] => self.replica = Some(Replica::new()),
+            ["commit"] => self.commit(),
+            ["other", rest @ ..] => self.other(rest, line),
+            [name, "registers"] => self.registers(name),
             ["log", what, outcome] => self.log(what, outcome),
             ["found", rest @ ..] => self.found(rest),
             [name, "takes", "the", "call", rest @ ..] => self.takes(name, &owned(rest)),
@@ -157,6 +178,12 @@ impl Bench {
         for (name, number) in names.iter().filter(|n| !n.is_empty()).zip(2..) {
             self.phones.push(Phone::new(name, LegId(0xb0 + u128::from(number) - 2), number, false));
         }
+        if words.has("live") {
+            self.replica = Some(Replica::new());
+        }
+        if self.is_second {
+            self.phones.iter_mut().for_each(|phone| phone.leg.0 += 0x1000);
+        }
         if words.has("alone") {
             let alone = |leg: LegId| DialogId(leg.0 << 64).alone().into();
             self.phones.iter_mut().for_each(|phone| phone.leg = alone(phone.leg));
@@ -183,6 +210,19 @@ impl Bench {
             let place = if words.has("flow") { first() } else { parked.unwrap_or_else(Place::mailbox) };
             (setup.place, setup.targets) = (place, Vec::new());
             setup.to = Party { number: "600".into(), name: "reception".into() };
+        }
+        let place = [
+            ("room", Place::room as fn(&str) -> _),
+            ("queue", Place::queue),
+            ("supervise", Place::supervise),
+        ];
+        if let Some(place) = place.iter().find_map(|(word, place)| place(words.value(word)?)) {
+            (setup.place, setup.targets) = (Some(place), Vec::new());
+            setup.to = Party { number: "600".into(), name: String::new() };
+        }
+        if self.is_second {
+            (setup.id, setup.interaction) = (CallId(2), InteractionId(2));
+            setup.from = Party { number: "103".into(), name: "Cat".into() };
         }
         if words.has("summons") {
             (setup.place, setup.targets) = (Place::appointment("early", "102"), Vec::new());
@@ -364,7 +404,7 @@ impl Bench {
 
     /// Takes the outputs, and lets the phones hear them.
     pub(super) fn collect(&mut self) {
-        let mut wanted = 0;
+        let (mut wanted, mut requests) = (0, Vec::new());
         let Some(call) = &mut self.call else { return };
         while let Some(output) = call.poll_output() {
             match &output {
@@ -381,7 +421,11 @@ impl Bench {
                 Output::Do(Chore::Propose { what, command }) => {
                     self.proposed.push(*what);
                     keep(&mut self.record, command);
+                    self.replica
+                        .iter_mut()
+                        .for_each(|replica| replica.propose(*what, Command::clone(command)));
                 }
+                Output::Do(Chore::Feature(request)) => requests.push(request.clone()),
                 Output::Do(Chore::CloseMedia) => self.closing = true,
                 Output::Adopt { invite, .. } => drop(self.keys.insert(ServerKey::of(invite), "101".into())),
                 Output::Do(Chore::SetMedia(plan)) => self.clip = clip_of(plan).unwrap_or(self.clip),
@@ -391,6 +435,7 @@ impl Bench {
             }
             self.outputs.push(output);
         }
+        requests.into_iter().for_each(|request| self.serve(request));
         if wanted > 0 {
             let ends = self.more_ends(wanted);
             self.input(Input::Ends(ends));

@@ -1,0 +1,70 @@
+//! Media control: what the media workers report becomes inputs of calls.
+//!
+//! Supervised by `Node`. It holds nothing: sessions belong to the workers, their handles to the calls.
+
+use std::sync::Arc;
+
+use ractor::{Actor, ActorProcessingErr, ActorRef};
+use tandem_media::processor;
+use tandem_switching::call;
+use tandem_transport::rtp::Event;
+
+use crate::calls::Calls;
+
+pub(crate) struct MediaControl;
+
+impl Actor for MediaControl {
+    type Msg = Event;
+    type State = Arc<Calls>;
+    type Arguments = Arc<Calls>;
+
+    async fn pre_start(
+        &self,
+        _: ActorRef<Event>,
+        calls: Arc<Calls>,
+    ) -> Result<Arc<Calls>, ActorProcessingErr> {
+        Ok(calls)
+    }
+
+    async fn handle(
+        &self,
+        _: ActorRef<Event>,
+        event: Event,
+        calls: &mut Arc<Calls>,
+    ) -> Result<(), ActorProcessingErr> {
+        let (session, input, is_end) = match event {
+            Event::Silent { session, since_ms } => (session, call::Input::MediaSilent { since_ms }, true),
+            // Without a lease its phone can't be asked, and would seem to be gone.
+            Event::EndSilent { .. } if !calls.node.lease.holds() => return Ok(()),
+            Event::EndSilent { session, end, since_ms } => {
+                (session, call::Input::EndSilent { end, since_ms }, false)
+            }
+            Event::Failed { session } => (session, call::Input::HangUp(tandem_state::Cause::Internal), true),
+            Event::Handshake { session, end, certificate, keys } => {
+                let handshake = call::Handshake { certificate, keys };
+                (session, call::Input::Handshake { end, handshake }, false)
+            }
+            Event::Node { session, event: processor::Event::Digit(end, digit) } => {
+                (session, call::Input::Pressed { end, digit }, false)
+            }
+            Event::Node { session, event: processor::Event::Unheard(end) } => {
+                metrics::counter!("tandem_takeover_reoffers_total").increment(1);
+                (session, call::Input::Unheard(end), false)
+            }
+            Event::Node { session, event: processor::Event::Played(clip) } => {
+                (session, call::Input::Played(clip), false)
+            }
+            Event::Node { event: processor::Event::Recorded { recording, sound, is_last }, .. } => {
+                calls.media.recordings.heard(recording, sound, is_last);
+                return Ok(());
+            }
+        };
+        if let Some((call, slot)) = calls.call_of_session(session) {
+            if is_end {
+                tracing::info!(%call, ?input, "the call's media ends it");
+            }
+            let _ = slot.send(input);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,104 @@
+//! The read-only facts about this node that the pure machines decide by.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use tandem_state::config::Proxy;
+use tandem_state::{CallId, ClusterTime, FileHash, Flow, PhoneStatus, State};
+use tandem_switching::context::{Known, Surroundings};
+use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::registrar::registration::BindingId;
+use tandem_switching::routing::rating::PriceList;
+use tandem_switching::routing::trunks::Hop;
+use tandem_switching::{Call, Registration};
+
+use crate::node::{LocalNode, random};
+use crate::sip::dialogs::Dialogs;
+use crate::sip::flow::flow;
+use crate::sip::sockets::Sockets;
+use crate::supervision::registry::Machines;
+use crate::trunks::dns::Hops;
+use crate::trunks::rate_decks::PriceLists;
+
+pub(crate) struct Environment {
+    pub(crate) node: Arc<LocalNode>,
+    pub(crate) sockets: Arc<Sockets>,
+    pub(crate) dialogs: Arc<Dialogs>,
+    pub(crate) hops: Arc<Hops>,
+    pub(crate) price_lists: Arc<PriceLists>,
+    pub(crate) calls: Arc<dyn Machines<CallId, Call>>,
+    pub(crate) registrations: Arc<dyn Machines<BindingId, Registration>>,
+}
+
+impl Environment {
+    /// The context of a decision on this view of the replicated state.
+    pub(crate) fn known<'a>(&'a self, view: &'a State) -> Known<'a> {
+        let lease = self.node.lease();
+        Known { now: self.node.now(), view, here: self.sockets.here(lease.holds), lease, around: self }
+    }
+
+    /// Decides by what the node knows now.
+    pub(crate) fn decide<T>(&self, decide: impl FnOnce(&Known<'_>) -> T) -> T {
+        let view = self.node.cluster.view();
+        decide(&self.known(&view))
+    }
+
+    /// What this node knows of a binding whose flow it holds.
+    pub(crate) fn phone_status(&self, id: &BindingId) -> Option<PhoneStatus> {
+        let now = self.node.now();
+        let look = |machine: &Registration| (machine.expires_ms(), machine.is_unreachable());
+        let (expires_ms, unreachable) = self.registrations.slot(id)?.with(look);
+        let expires = now.cluster.plus_ms(expires_ms.saturating_sub(now.steady_ms));
+        Some(PhoneStatus { expires, unreachable })
+    }
+}
+
+impl Surroundings for Environment {
+    fn has_dialog(&self, dialog: DialogId) -> bool {
+        self.dialogs.contains(dialog)
+    }
+
+    fn has_call(&self, call: CallId) -> bool {
+        self.calls.slot(&call).is_some()
+    }
+
+    fn exact_expiry(&self, binding: &BindingId) -> Option<ClusterTime> {
+        Some(self.phone_status(binding)?.expires)
+    }
+
+    fn calls(&self) -> usize {
+        self.calls.len()
+    }
+
+    fn is_draining(&self) -> bool {
+        self.node.is_draining()
+    }
+
+    fn has_quorum(&self) -> bool {
+        self.node.cluster.has_quorum()
+    }
+
+    fn hears_quorum(&self) -> bool {
+        self.node.cluster.hears_quorum()
+    }
+
+    fn chance(&self) -> u64 {
+        random()
+    }
+
+    fn connect(&self, to: SocketAddr, name: Option<&str>) -> Option<Flow> {
+        self.sockets.transport.connect(to, name).ok().map(|path| flow(self.node.id, &path))
+    }
+
+    fn hops(&self, proxy: &Proxy<'_>) -> Vec<Hop> {
+        self.hops.of(proxy)
+    }
+
+    fn price_list(&self, file: FileHash) -> Option<PriceList> {
+        self.price_lists.get(file)
+    }
+
+    fn is_avoided(&self, address: SocketAddr) -> bool {
+        self.hops.is_avoided(address)
+    }
+}

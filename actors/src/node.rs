@@ -1,0 +1,109 @@
+//! This node as a member of the cluster: its id, lease and clocks, and its proposals. Every service holds this handle.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use tandem_cluster::{Cluster, Lease};
+use tandem_sip::message::Message;
+use tandem_state::config::{ConfigChange, Listed};
+use tandem_state::{Command, NodeEpoch, NodeId, Outcome, Principal, TenantId};
+use tandem_switching::failover::authority::is_still_its;
+use tandem_switching::{Now, context, proposal};
+
+use crate::freezes::Stalls;
+
+/// The clock is read at least this often, so that an idle node does not look frozen.
+const CLOCK_INTERVAL: Duration = Duration::from_millis(250);
+
+pub(crate) struct LocalNode {
+    pub(crate) cluster: Cluster,
+    pub(crate) id: NodeId,
+    /// The node acts for its calls only while this holds.
+    pub(crate) lease: Lease,
+    pub(crate) draining: AtomicBool,
+    started: Instant,
+    stalls: Stalls,
+}
+
+impl LocalNode {
+    pub(crate) fn new(cluster: Cluster) -> LocalNode {
+        let (id, lease) = (cluster.node_id(), cluster.lease());
+        LocalNode {
+            cluster,
+            id,
+            lease,
+            draining: AtomicBool::new(false),
+            started: Instant::now(),
+            stalls: Stalls::default(),
+        }
+    }
+
+    pub(crate) fn is_draining(&self) -> bool {
+        self.draining.load(Ordering::Relaxed)
+    }
+
+    /// The time on both clocks.
+    pub(crate) fn now(&self) -> Now {
+        let steady_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        Now { steady_ms, cluster: self.cluster.now(), stalled_ms: self.stalls.note(steady_ms) }
+    }
+
+    pub(crate) fn lease(&self) -> context::Lease {
+        context::Lease { epoch: self.lease.epoch(), holds: self.lease.holds() }
+    }
+
+    /// Has the log forget these; nobody waits for it.
+    pub(crate) fn remove<T: Listed>(self: &Arc<Self>, rows: Vec<(TenantId, String)>) {
+        let view = self.cluster.view();
+        let change = |(tenant, key): (TenantId, String)| {
+            Some(ConfigChange::remove::<T>(view.tenant(tenant)?.name.clone(), &key))
+        };
+        let changes: Vec<ConfigChange> = rows.into_iter().filter_map(change).collect();
+        if !changes.is_empty() {
+            let node = Arc::clone(self);
+            tokio::spawn(async move { node.propose(Command::Configure { changes }).await });
+        }
+    }
+
+    /// Proposes for this node; `None` when the outcome is not known.
+    pub(crate) async fn propose(&self, command: Command) -> Option<Outcome> {
+        if proposal::has_to_wait(&command, self.lease()) {
+            return None;
+        }
+        let (once, call) = (proposal::once(&command), command.call());
+        match self.cluster.propose(Principal::Node(self.id), once, command).await {
+            Ok(committed) => Some(committed.outcome),
+            Err(error) => {
+                match call {
+                    Some(call) => tracing::warn!(%call, %error, "a call's proposal has no outcome"),
+                    None => tracing::warn!(%error, "a proposal has no outcome"),
+                }
+                metrics::counter!("tandem_proposals_unknown_total").increment(1);
+                None
+            }
+        }
+    }
+
+    /// Whether this node may still say this for a call that it has under a lease of this epoch.
+    pub(crate) fn may_say(&self, epoch: NodeEpoch, message: &Message) -> bool {
+        let may = is_still_its(self.lease(), epoch, message);
+        if !may {
+            metrics::counter!("tandem_sip_fenced_total").increment(1);
+        }
+        may
+    }
+}
+
+/// The service that keeps reading the clock.
+pub(crate) async fn detect_freezes(node: Arc<LocalNode>) {
+    loop {
+        node.now();
+        tokio::time::sleep(CLOCK_INTERVAL).await;
+    }
+}
+
+/// An unpredictable number. Dialog ids are made of these, because knowing one is enough to send requests in it.
+pub(crate) fn random() -> u64 {
+    getrandom::u64().expect("the kernel has randomness once the machine is up")
+}

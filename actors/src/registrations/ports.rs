@@ -1,0 +1,111 @@
+//! Carries out the outputs of a binding's machine.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use tandem_state::{Command, Flow, TenantId};
+use tandem_switching::registrar::nat_keepalive;
+use tandem_switching::registrar::registration::{self, BindingId};
+use tandem_switching::{Now, Registration, routing};
+
+use crate::node::random;
+use crate::registrations::Registrations;
+use crate::supervision::machine_actor::Ports;
+use crate::supervision::registry::Member;
+use crate::supervision::slot::Slot;
+
+/// A registration's way to the world.
+pub(crate) struct RegistrationPorts {
+    pub(crate) registrations: Arc<Registrations>,
+    pub(crate) id: Arc<BindingId>,
+    flow: Mutex<Option<Flow>>,
+}
+
+impl Ports for RegistrationPorts {
+    type Machine = Registration;
+    const KIND: &'static str = "registration";
+
+    fn now(&self) -> Now {
+        self.registrations.client.node.now()
+    }
+
+    fn tenant(&self) -> TenantId {
+        self.id.tenant
+    }
+
+    fn name(&self) -> String {
+        self.id.number.clone()
+    }
+
+    fn ended(member: &Member<Self>) {
+        super::ended(member);
+    }
+
+    fn carry_out(&self, slot: &Arc<Slot<Registration>>, output: registration::Output) {
+        match output {
+            registration::Output::Propose(command) => self.propose(slot, *command),
+            registration::Output::Ask => self.ask(slot),
+            registration::Output::Unanswered => {
+                metrics::counter!("tandem_qualify_unanswered_total").increment(1);
+            }
+        }
+    }
+}
+
+impl RegistrationPorts {
+    pub(crate) fn new(registrations: Arc<Registrations>, id: Arc<BindingId>) -> Self {
+        RegistrationPorts { registrations, id, flow: Mutex::default() }
+    }
+
+    /// The way to the phone.
+    pub(crate) fn flow(&self) -> Option<Flow> {
+        self.flow.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The phone is reached by this flow from now on.
+    pub(crate) fn reached_by(&self, flow: Option<&Flow>) {
+        let mut present = self.flow.lock().unwrap_or_else(PoisonError::into_inner);
+        self.registrations.connections.moved(&self.id, present.as_ref(), flow);
+        *present = flow.cloned();
+    }
+
+    fn propose(&self, slot: &Arc<Slot<Registration>>, command: Command) {
+        let (registrations, slot) = (Arc::clone(&self.registrations), Arc::clone(slot));
+        tokio::spawn(async move {
+            let outcome = registrations.client.node.propose(command).await;
+            slot.answer(registration::Input::Proposed(outcome));
+        });
+    }
+
+    /// Not while this node may not act, nor while phones that come back need it more.
+    fn ask(&self, slot: &Arc<Slot<Registration>>) {
+        match self.is_asked(Arc::clone(&self.id)) {
+            true => metrics::counter!("tandem_qualify_asked_total").increment(1),
+            false => {
+                metrics::counter!("tandem_qualify_skipped_total").increment(1);
+                slot.answer(registration::Input::NotAsked);
+            }
+        }
+    }
+
+    fn is_asked(&self, id: Arc<BindingId>) -> bool {
+        let registrations = &self.registrations;
+        let now_ms = registrations.client.node.now().steady_ms;
+        if !registrations.client.node.lease.holds() || registrations.admission.is_log_short() {
+            return false;
+        }
+        let view = registrations.client.node.cluster.view();
+        let row = (id.tenant, id.number.clone(), id.key.clone());
+        let binding = view.registrations.bindings.get(&row);
+        let Some(binding) =
+            binding.filter(|binding| view.holder_of(&binding.spec.flow) == registrations.client.node.id)
+        else {
+            return false;
+        };
+        let (sent_by, token) = (routing::sent_by(&view, &binding.spec.flow), random());
+        let question = nat_keepalive::question(binding, &sent_by, &registrations.client.product, token);
+        let Some(question) = question.filter(|_| registrations.questions.begin(now_ms, token, id)) else {
+            return false;
+        };
+        registrations.client.sockets.send_here(&binding.spec.flow, question.bytes().clone()).is_ok()
+    }
+}

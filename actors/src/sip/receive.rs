@@ -1,0 +1,51 @@
+//! The SIP receive loop, from the sockets to the endpoint actors.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use tandem_sip::message::Message;
+use tandem_state::Flow;
+use tandem_switching::endpoint::Input;
+use tandem_transport::sip::Incoming;
+use tokio::sync::{Mutex, mpsc};
+
+use crate::registrations::Registrations;
+use crate::sip::client::Client;
+
+/// Reads a message and hands it to its endpoint.
+pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
+    let is_known = client.sockets.hosts.knows(flow.remote.ip());
+    let input = match Message::parse(bytes.clone()) {
+        Ok(message) => Input::Received { flow, message },
+        Err(error) => {
+            tracing::debug!(%error, remote = %flow.remote, "not a SIP message");
+            Input::Unreadable { flow, bytes, error }
+        }
+    };
+    client.endpoints.receive(input, is_known);
+}
+
+/// Carries what the sockets receive to the endpoint, until they are closed. The receiver outlives a panic, so only
+/// the message that caused it is lost.
+pub(crate) async fn pump(
+    client: Client,
+    registrations: Arc<Registrations>,
+    sockets: Arc<Mutex<mpsc::Receiver<Incoming>>>,
+) {
+    let mut sockets = sockets.lock().await;
+    while let Some(arrived) = sockets.recv().await {
+        match arrived {
+            Incoming::Message { path, bytes } => {
+                let flow = client.sockets.flow(&path);
+                client.sockets.trace.passed(client.node.cluster.now(), false, &flow, &bytes);
+                incoming(&client, flow, bytes);
+            }
+            Incoming::Closed { path, .. } => {
+                let registrations = Arc::clone(&registrations);
+                client
+                    .endpoints
+                    .closed(client.sockets.flow(&path), move |flow| registrations.connection_closed(flow));
+            }
+        }
+    }
+}

@@ -1,0 +1,308 @@
+//! Starts the switch: opens the sockets, gives each service its handles, and starts the supervision tree.
+
+use std::net::{IpAddr, SocketAddr};
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ractor::{Actor, ActorRef};
+use tandem_cluster::Cluster;
+use tandem_media::srtp::Secret;
+use tandem_sip::digest::NonceKey;
+use tandem_sip::sdp::webrtc;
+use tandem_state::CallId;
+use tandem_switching::registrar::registration::BindingId;
+use tandem_switching::requests::Terms;
+use tandem_switching::{call, registrar};
+use tandem_transport::rtp::{Engine, Event, RtpConfig};
+use tandem_transport::sip::{Certificate, Gate, Incoming, Limits, SipConfig, SipTransport};
+use tokio::sync::{Mutex, mpsc};
+
+use super::Switch;
+use crate::calls::Calls;
+use crate::calls::ports::CallPorts;
+use crate::calls::webhooks::Servers;
+use crate::environment::Environment;
+use crate::follower::Followers;
+use crate::media::Media;
+use crate::media::fax::Faxes;
+use crate::media::prompts::{self, Sounds};
+use crate::media::recordings::{self, Recordings};
+use crate::node::LocalNode;
+use crate::peers::Peers;
+use crate::presence::instant_messages;
+use crate::presence::mwi::Mwi;
+use crate::presence::subscriptions::{self, Watches};
+use crate::registrations::Registrations;
+use crate::registrations::ports::RegistrationPorts;
+use crate::sip::admission::Admission;
+use crate::sip::client::Client;
+use crate::sip::dialogs::Dialogs;
+use crate::sip::endpoint::Dispatch;
+use crate::sip::gate::Authority;
+use crate::sip::mailboxes::Endpoints;
+use crate::sip::receive::pump;
+use crate::sip::service_addresses::{self, Service};
+use crate::sip::sockets::Sockets;
+use crate::sip::tasks::Tasks;
+use crate::supervision::handle::Supervision;
+use crate::supervision::registry::{Children, Registry};
+use crate::supervision::root::{FromMedia, Handles, Node};
+use crate::supervision::services::Services;
+use crate::trunks::options_pings::{self, Pings};
+use crate::trunks::registration::{self, SignUps};
+use crate::trunks::{dns, rate_decks};
+
+/// What a switch is started with.
+#[derive(Debug, Clone)]
+pub struct Config {
+    /// SIP over UDP listens here.
+    pub udp: Vec<SocketAddr>,
+    /// SIP over TCP listens here.
+    pub tcp: Vec<SocketAddr>,
+    /// SIP over TLS listens here.
+    pub tls: Vec<SocketAddr>,
+    /// By which phones know this node there.
+    pub certificate: Certificate,
+    /// Addresses that outlive their nodes.
+    pub service: Service,
+    /// RTP listens here.
+    pub rtp_listen: IpAddr,
+    /// What phones are told to send RTP to.
+    pub rtp_advertise: IpAddr,
+    /// RTP and RTCP ports.
+    pub rtp_ports: RangeInclusive<u16>,
+    /// Threads that carry RTP.
+    pub media_workers: usize,
+    /// An answered call without any media for this long is ended.
+    pub no_media: Duration,
+    /// Calls that this node takes at most.
+    pub calls_max: usize,
+    /// Connections of phones at most.
+    pub connections_max: usize,
+    /// Numbers that shape calls.
+    pub settings: call::Settings,
+    /// Bounds of registrations.
+    pub bounds: registrar::Bounds,
+    /// Inputs that made an actor panic are kept here.
+    pub fixtures: PathBuf,
+    /// What callers say is kept here until it is a message.
+    pub recordings: PathBuf,
+    /// 32 secret bytes, the same on all nodes: any node checks any node's nonces.
+    pub nonce_key: [u8; 32],
+    /// Another one: all nodes have the same certificate for browsers.
+    pub browser_key: [u8; 32],
+}
+
+/// Why a switch did not start.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// A SIP address can't be listened on.
+    #[error("cannot listen for SIP: {0}")]
+    Sip(std::io::Error),
+    /// RTP can't be had.
+    #[error("cannot relay RTP: {0}")]
+    Rtp(#[from] tandem_transport::rtp::StartError),
+    /// What callers say can't be kept.
+    #[error("the directory of recordings: {0}")]
+    Recordings(std::io::Error),
+    /// The supervision tree did not come up.
+    #[error("the supervision tree did not start: {0}")]
+    Actors(#[from] ractor::SpawnErr),
+}
+
+/// Starts SIP, RTP and the supervision tree on a node of a cluster.
+pub async fn start(cluster: Cluster, services: &Services, config: Config) -> Result<Switch, StartError> {
+    let node = Arc::new(LocalNode::new(cluster));
+    let (media, media_events) = start_media(&node, &config)?;
+    let dialogs = Arc::new(Dialogs::default());
+    let (sockets, incoming) = bind_sip(&node, &dialogs, &config)?;
+    let handles = assemble(node, Arc::new(sockets), dialogs, media, config);
+    let (dispatch, followers) = (Arc::clone(&handles.dispatch), Arc::clone(&handles.followers));
+    let (root, _) = Actor::spawn(None, Node, handles).await?;
+    let peers =
+        Peers { client: dispatch.client.clone(), recordings: Arc::clone(&dispatch.calls.media.recordings) };
+    dispatch.client.node.cluster.serve_peers(Arc::new(peers));
+    let receiving =
+        (dispatch.client.clone(), Arc::clone(&dispatch.registrations), Arc::new(Mutex::new(incoming)));
+    services.spawn_urgent(
+        "sip-receive",
+        with(&receiving, |(client, registrations, incoming)| pump(client, registrations, incoming)),
+    );
+    let forwarding = (Arc::new(Mutex::new(media_events)), root.clone());
+    services.spawn_urgent("media-events", with(&forwarding, |(events, root)| forward(events, root)));
+    start_services(services, &dispatch);
+    Ok(Switch { handles: followers, root })
+}
+
+fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::Receiver<Event>), StartError> {
+    let (engine, events) = Engine::start(RtpConfig {
+        listen: config.rtp_listen,
+        advertise: config.rtp_advertise,
+        ports: config.rtp_ports.clone(),
+        workers: config.media_workers,
+        silence: config.no_media,
+        identity: config.browser_key,
+    })?;
+    let recordings =
+        Recordings::open(Arc::clone(node), config.recordings.clone()).map_err(StartError::Recordings)?;
+    let media = Media {
+        engine,
+        prompts: Arc::new(Sounds::new(node.cluster.clone())),
+        recordings: Arc::new(recordings),
+        faxes: Arc::new(Faxes { cluster: node.cluster.clone(), wires: Default::default() }),
+    };
+    Ok((media, events))
+}
+
+fn bind_sip(
+    node: &Arc<LocalNode>,
+    dialogs: &Arc<Dialogs>,
+    config: &Config,
+) -> Result<(Sockets, mpsc::Receiver<Incoming>), StartError> {
+    let Config { udp, tcp, tls, certificate, service, connections_max, .. } = config.clone();
+    let limits = Limits { connections_max, strangers_max: connections_max / 4, ..Limits::default() };
+    let gate: Arc<dyn Gate> = Arc::new(Authority::new(&node.cluster, Arc::clone(dialogs)));
+    let sip = SipConfig { udp, tcp, tls, certificate, limits };
+    let (transport, incoming) = SipTransport::bind_gated(sip, gate).map_err(StartError::Sip)?;
+    Ok((Sockets::new(Arc::clone(node), transport, service), incoming))
+}
+
+/// Builds the services from the bottom up: each one holds only handles that are built before it.
+fn assemble(
+    node: Arc<LocalNode>,
+    sockets: Arc<Sockets>,
+    dialogs: Arc<Dialogs>,
+    media: Media,
+    config: Config,
+) -> Handles {
+    let fingerprint = webrtc::fingerprint(&media.engine.fingerprint()).into();
+    let settings = call::Settings { secret: secret(), fingerprint, ..config.settings };
+    let terms = Terms {
+        nonces: NonceKey::new(config.nonce_key),
+        settings: settings.clone(),
+        bounds: config.bounds,
+        intake: Default::default(),
+        calls_max: config.calls_max,
+    };
+    let call_registry: Arc<Registry<CallId, CallPorts>> = Arc::default();
+    let binding_registry: Arc<Registry<Arc<BindingId>, RegistrationPorts>> = Arc::default();
+    let registries: Vec<Arc<dyn Children>> = vec![call_registry.clone(), binding_registry.clone()];
+    let supervision = Arc::new(Supervision::new(node.clone(), registries, config.fixtures));
+    let env = Arc::new(Environment {
+        node: node.clone(),
+        sockets: sockets.clone(),
+        dialogs,
+        hops: Arc::default(),
+        price_lists: Arc::default(),
+        calls: call_registry.clone(),
+        registrations: binding_registry.clone(),
+    });
+    let (endpoints, product) = (Arc::new(Endpoints::new()), settings.product.clone());
+    let client = Client {
+        node: node.clone(),
+        env: env.clone(),
+        sockets: sockets.clone(),
+        endpoints: endpoints.clone(),
+        product,
+    };
+    let admission = Arc::new(Admission::new(node.clone(), terms));
+    let (mwi, watches) = (Arc::new(Mwi::new(client.clone())), Arc::new(Watches::new(client.clone())));
+    let registrations = Arc::new(Registrations {
+        client: client.clone(),
+        admission: admission.clone(),
+        supervision: supervision.clone(),
+        mwi: mwi.clone(),
+        registry: binding_registry,
+        connections: Default::default(),
+        questions: Default::default(),
+    });
+    let tasks = Arc::new(Tasks {
+        node: node.clone(),
+        env: env.clone(),
+        endpoints: endpoints.clone(),
+        admission: admission.clone(),
+        registrations: registrations.clone(),
+        watches: watches.clone(),
+    });
+    let calls = Arc::new(Calls {
+        webhooks: Servers::new(node.cluster.clone()),
+        node,
+        env,
+        sockets,
+        endpoints,
+        tasks: tasks.clone(),
+        supervision: supervision.clone(),
+        media,
+        settings,
+        registry: call_registry,
+        adrift: Default::default(),
+    });
+    let followers = Arc::new(Followers {
+        client: client.clone(),
+        calls: calls.clone(),
+        registrations: registrations.clone(),
+        mwi,
+        watches: watches.clone(),
+        #[cfg(feature = "faults")]
+        fault: Default::default(),
+    });
+    let (pings, sign_ups) = (Arc::new(Pings::new(client.clone())), Arc::new(SignUps::new(client.clone())));
+    let dispatch = Arc::new(Dispatch {
+        client,
+        admission,
+        calls: calls.clone(),
+        registrations,
+        tasks,
+        watches,
+        pings,
+        sign_ups,
+    });
+    Handles { supervision, dispatch, followers, calls }
+}
+
+/// Makes a service that gets a clone of its handles at each start.
+fn with<H: Clone, F>(handles: &H, serve: fn(H) -> F) -> impl Fn() -> F + use<H, F> {
+    let handles = handles.clone();
+    move || serve(handles.clone())
+}
+
+fn start_services(services: &Services, dispatch: &Dispatch) {
+    let Client { node, env, sockets, .. } = &dispatch.client;
+    let media = &dispatch.calls.media;
+    // A pause of this one would be taken for a freeze of the node, which is not billed.
+    services.spawn_urgent("freeze-detection", with(node, crate::node::detect_freezes));
+    let addresses = (node.clone(), sockets.service.clone());
+    services.spawn(
+        "service-addresses",
+        with(&addresses, |(node, service)| service_addresses::serve(node, service)),
+    );
+    services
+        .spawn("trunk-dns", with(&(node.clone(), env.hops.clone()), |(node, hops)| dns::serve(node, hops)));
+    services.spawn("trunk-pings", with(&dispatch.pings, options_pings::serve));
+    services.spawn("trunk-registrations", with(&dispatch.sign_ups, registration::serve));
+    services.spawn("recordings", with(&media.recordings, recordings::serve));
+    services.spawn(
+        "rate-decks",
+        with(&(node.clone(), env.price_lists.clone()), |(node, decks)| rate_decks::serve(node, decks)),
+    );
+    services.spawn("subscriptions", with(&dispatch.watches, subscriptions::serve));
+    services.spawn("instant-messages", with(&dispatch.client, instant_messages::serve));
+    services.spawn("prompts", with(&media.prompts, prompts::prepare));
+}
+
+/// The receiver outlives a panic, with the events that wait in it.
+async fn forward(events: Arc<Mutex<mpsc::Receiver<Event>>>, root: ActorRef<FromMedia>) {
+    let mut events = events.lock().await;
+    while let Some(event) = events.recv().await {
+        let _ = root.cast(FromMedia::Event(event));
+    }
+}
+
+/// Keys of encrypted sound are made by it, and no other process knows it.
+fn secret() -> Secret {
+    let mut secret = Secret::default();
+    getrandom::fill(&mut secret.0).expect("the kernel has randomness once the machine is up");
+    secret
+}
