@@ -1,9 +1,10 @@
-//! The call: a set of legs, the program that runs, who hears whom, and the attempts that become CDRs.
+//! The call state machine: its legs, its program, its media plan, and the attempts that become CDRs.
 //!
-//! A back-to-back user agent (RFC 7092): each leg is a dialog of its own, with its own Call-ID, tags, Via and Contact.
-//! A two-party call is a program of one step, [`dial`]; one that leads to a callflow has a [`program`]. LIFECYCLE.md beside this file has the states and timers.
+//! Tandem is a B2BUA (RFC 7092): each leg is a separate dialog with its own Call-ID, tags, Via and Contact. A two-party
+//! call is a program with the single step `dial`; a call that enters a call flow runs that flow. LIFECYCLE.md beside
+//! this file lists the states and timers.
 //!
-//! It must never know: sockets, actors, Raft, which transport carries a message.
+//! This module must not depend on sockets, actors, Raft, or the transport that carries a message.
 
 mod attempts;
 mod charging;
@@ -47,18 +48,18 @@ pub(crate) use signalling::messages::{ALLOW, last_cseq, unknown_to_calls};
 pub(crate) use signalling::session_timer::{SESSION_MIN, is_too_short};
 pub use tandem_media::plan::EndId;
 
-/// Numbers that shape a call.
+/// Timeouts, identity and key material that a call is configured with.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
-    /// How long targets ring, in ms.
+    /// The ring timeout.
     pub ring_ms: u64,
-    /// The longest talk, in ms.
+    /// The maximum call duration.
     pub talk_max_ms: u64,
-    /// Goes into `User-Agent` and `Server`.
+    /// The value of the `User-Agent` and `Server` headers.
     pub product: String,
-    /// By which keys of encrypted sound are made.
+    /// The secret from which SRTP keys and ICE credentials are derived.
     pub secret: Secret,
-    /// Of the certificate by which browsers know the switch, as descriptions have it.
+    /// The fingerprint of the DTLS certificate for WebRTC, in its SDP form.
     pub fingerprint: Arc<str>,
 }
 
@@ -74,50 +75,50 @@ impl Default for Settings {
     }
 }
 
-/// What the call is doing, from its first INVITE to its last CDR.
+/// The state of a call, from its first INVITE to its last CDR.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
-    /// The program's `dial` runs.
+    /// The `dial` step is ringing its targets.
     Dialling { ringing: Ringing, ring_until_ms: u64 },
-    /// The switch itself answers for a callflow: the caller's 200 waits for the log, which may have been told already.
+    /// Tandem answers for a call flow. The caller's 200 waits for the answer's checkpoint, which may already be
+    /// proposed.
     Greeting { is_told: bool },
-    /// The caller hears the switch.
+    /// The caller is connected to Tandem itself, for example to an IVR or voicemail.
     Served { until_ms: u64 },
-    /// A phone answered; the checkpoint is on its way, the caller's 200 waits for it.
+    /// A callee has answered. The caller's 200 waits for the answer's checkpoint.
     Answering { winner: LegId },
-    /// Two parties talk.
+    /// Two parties are bridged.
     Talking { winner: LegId, until_ms: u64 },
-    /// Signalling is done, the CDR is on its way. Before `figures` the timer bounds the wait for them, after them that
-    /// for the next proposal.
+    /// The call has ended, and its CDR is not committed yet. `retry_ms` first limits the wait for media statistics, and
+    /// after that schedules the next proposal.
     Ending { figures: bool, retry_ms: Option<u64> },
-    /// Nothing is left to do.
     Over,
 }
 
-/// Whether a target rings, and whether the log is told. It is told a little later than the caller, so that a phone
-/// that answers at once costs no entry of its own.
+/// Whether a target is ringing, and whether that is replicated. Replication is delayed so that a phone that answers at
+/// once costs no extra Raft log entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ringing {
-    /// None does.
     No,
-    /// The log is told at this time, if nobody has answered by then.
+    /// Ringing is proposed at this time, unless a target answers first.
     Since { note_ms: u64 },
-    /// The log was told.
+    /// Ringing has been proposed.
     Noted,
 }
 
-/// What the log has said to the call's record. Nothing that must follow it is proposed while it is pending.
+/// The outcome of the proposal that creates the call's record. Proposals that depend on the record wait while it is
+/// pending.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Creation {
-    /// Nothing yet.
     Pending,
-    /// It is there, so that its end must be too.
+    /// The record exists, so the call's end must be committed too.
     Created,
-    /// It is not there, or nobody knows: its CDR is that of a refused call, and the log says so if there is one after all.
+    /// Creation was refused, or its outcome is unknown. The CDR is proposed as a refused call; the reply shows whether
+    /// the record exists after all.
     Missing,
 }
 
-/// The machine of one call.
+/// The state machine of one call.
 #[derive(Debug, Clone)]
 pub struct Call {
     id: CallId,
@@ -133,84 +134,83 @@ pub struct Call {
     settings: Settings,
     phase: Phase,
     create: Creation,
-    /// The end is in the log.
+    /// The call's end is committed.
     recorded: bool,
-    /// Of the targets that failed so far.
+    /// The most significant cause among the targets that have failed so far.
     best_cause: Cause,
     max_forwards: u8,
     caller: Leg,
     callees: Vec<Leg>,
     attempt: Attempt,
-    /// Those that a callflow made besides.
+    /// The other attempts, made by a call flow.
     tries: Vec<Attempt>,
-    /// The whole call from outside, where the number that was called pays for that (decision 0046).
+    /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0046).
     inbound: Option<Box<Attempt>>,
-    /// No node had it for so long, and not all phones have said since that it is still up. If it ends so, that time is not billed.
+    /// How long the call had no owner. If it ends before all phones have confirmed that it is still up, this time is
+    /// not billed.
     outage_ms: u64,
     running: Option<Box<flow::Running>>,
-    /// The callee whose early media the caller hears.
+    /// The callee whose early media is relayed to the caller.
     early: Option<LegId>,
     exchange: Option<signalling::reinvite::Exchange>,
     infos: Vec<signalling::info::Passed>,
     outputs: VecDeque<Output>,
-    /// Legs of a former owner, which the log forgets with the next change.
+    /// Discarded legs, such as a previous owner's. The next checkpoint removes them from the replicated state.
     gone: Vec<LegId>,
     keeps_invite: bool,
     telling: Telling,
     frozen: Option<failover::handover::Frozen>,
-    /// Somebody needs help: nothing waits long for the log.
+    /// An emergency call: it connects even if Raft cannot commit it.
     is_help: bool,
-    /// Then he is connected without it, or it is told once more.
+    /// When an emergency call connects without its commit, or repeats the proposal.
     help_ms: Option<u64>,
     spare: media::extra_streams::Spare,
-    /// Waits for more of them.
+    /// An input that waits for more media ends to be opened.
     held_back: Option<Box<Input>>,
     transfer: Option<features::transfer::Transfer>,
     credit: charging::Credit,
     verdict: Option<signalling::carrier_rejection::Verdict>,
     recorder: features::recording::Recorder,
     heard: Option<Heard>,
-    /// Nobody has called: whoever answers first is the caller then, and put through there.
+    /// Set when Tandem originates the call. The first leg to answer becomes the caller and enters this call flow.
     summons: Option<Place>,
 }
 
 impl Call {
-    /// Which call this is.
     pub fn id(&self) -> CallId {
         self.id
     }
 
-    /// The ownership under which this machine speaks for the call.
+    /// The call epoch under which this machine owns the call.
     pub fn epoch(&self) -> CallEpoch {
         self.epoch
     }
 
-    /// The lease under which its node has it.
+    /// The epoch of the lease under which the node owns the call.
     pub fn node_epoch(&self) -> NodeEpoch {
         self.node_epoch
     }
 
-    /// Whose call this is.
     pub fn tenant(&self) -> TenantId {
         self.tenant
     }
 
-    /// Who called whom first.
+    /// The original caller and callee.
     pub fn parties(&self) -> (Party, Party) {
         (self.from.clone(), self.to.clone())
     }
 
-    /// Another node had it before.
+    /// Whether another node owned the call before.
     fn has_moved(&self) -> bool {
         self.epoch > CallEpoch(1)
     }
 
-    /// The log has it, and nothing was said of its end yet.
+    /// Whether the call is in the replicated state and has not begun to end.
     pub fn is_recorded(&self) -> bool {
         self.create == Creation::Created && !matches!(self.phase, Phase::Ending { .. } | Phase::Over)
     }
 
-    /// All legs that it has or had.
+    /// The IDs of all legs, including those that have ended.
     pub fn leg_ids(&self) -> impl Iterator<Item = LegId> + '_ {
         std::iter::once(self.caller.id).chain(self.callees.iter().map(|leg| leg.id))
     }
@@ -226,7 +226,7 @@ impl Call {
         std::iter::once(&self.caller).chain(&self.callees).find(|leg| leg.id == id)
     }
 
-    /// The leg that `id` talks to, once there is one.
+    /// The leg that is bridged to `id`, once a callee has answered.
     fn peer_of(&self, id: LegId) -> Option<LegId> {
         let winner = match self.phase {
             Phase::Answering { winner } | Phase::Talking { winner, .. } => winner,
@@ -275,7 +275,7 @@ impl Call {
             Input::EndSilent { end, since_ms } => self.ask_if_there(now, end, since_ms),
             Input::Handshake { end, handshake } => self.agreed_on_keys(end, handshake),
             Input::MediaFigures(quality) => self.figures(now, quality),
-            // Passed on by a former owner: as any CANCEL it comes too late for a call that was answered.
+            // Forwarded by a previous owner. Like any CANCEL, it has no effect on an answered call.
             Input::HangUp(Cause::Cancelled) => self.cancelled(now),
             Input::HangUp(cause) => self.finish(now, cause),
             Input::Lost => self.lost(),

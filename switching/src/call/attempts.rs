@@ -1,4 +1,4 @@
-//! The attempts of a call: one for each who was called, and each becomes a CDR.
+//! Call attempts: there is one for each called party, and each becomes a CDR.
 
 use std::collections::BTreeMap;
 
@@ -11,23 +11,23 @@ use crate::machine::Now;
 use crate::refusal;
 
 impl Call {
-    /// A phone of this extension takes the call: from now on its attempt is the call's.
+    /// Makes the attempt of the winning leg's extension the call's current attempt, and ends the others.
     pub(super) fn take_from_flow(&mut self, now: Now, winner: LegId) {
         let number = self.leg(winner).map(|leg| leg.party.number.clone());
         let is_it = |attempt: &Attempt| attempt.end.is_none() && Some(&attempt.to.number) == number.as_ref();
         let Some(at) = self.tries.iter().position(is_it) else {
-            // Another phone of the one who was called first.
+            // The winner is another phone of the party that was called first.
             return self.end_tries(now, Cause::AnsweredElsewhere);
         };
         let taken = self.tries.remove(at);
         self.end_tries(now, Cause::AnsweredElsewhere);
         match self.transfer.as_ref().map(|transfer| transfer.party.number.clone()) {
-            // Who was called and is put through to somebody else is still there.
+            // A callee who is being transferred is still in the call.
             Some(number) => self.end_talks(now.cluster, |to| to.number == number),
             None if self.attempt.answer.is_none() => {
                 self.end_attempt(now.cluster, Cause::AnsweredElsewhere);
             }
-            // The switch has called him.
+            // Tandem originated this attempt, and its party is the caller.
             None if self.caller.direction == LegDirection::Out && self.caller.party == self.attempt.to => {}
             None => {
                 let number = self.attempt.to.number.clone();
@@ -38,7 +38,7 @@ impl Call {
         self.tries.extend(Some(own).filter(|own| own.number != UNNUMBERED));
     }
 
-    /// Ends the attempt of an extension whose last phone has failed, by the cause that weighs most.
+    /// Ends an extension's attempt with the most significant cause, once its last phone has failed.
     pub(super) fn end_try_of(&mut self, now: Now, failed: LegId) {
         let Some(number) = self.leg(failed).map(|leg| leg.party.number.clone()) else { return };
         let phones = || self.callees.iter().filter(|leg| leg.party.number == number);
@@ -52,7 +52,8 @@ impl Call {
         }
     }
 
-    /// Whoever is asked whether he takes the call has answered: that is billed, whatever he says.
+    /// Marks an attempt as answered while answer confirmation is pending. It is billed whether or not the callee
+    /// accepts.
     pub(super) fn answer_asked(&mut self, now: Now, number: &str) {
         let is_his = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
         if let Some(attempt) = self.tries.iter_mut().find(is_his) {
@@ -60,7 +61,7 @@ impl Call {
         }
     }
 
-    /// A phone of somebody who was asked is left. With the last one he does not have the call.
+    /// Ends an attempt that waits for answer confirmation, if `id` was its last open leg.
     pub(super) fn end_asked(&mut self, now: Now, id: LegId, cause: Cause) {
         let Some(number) =
             self.leg(id).filter(|leg| leg.is_open_attempt()).map(|leg| leg.party.number.clone())
@@ -77,15 +78,15 @@ impl Call {
         }
     }
 
-    /// Ends those that were tried, and have not answered.
+    /// Ends the other attempts that were not answered.
     pub(super) fn end_tries(&mut self, now: Now, cause: Cause) {
         for attempt in self.tries.iter_mut().filter(|attempt| attempt.answer.is_none()) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
 
-    /// Ends those that answered, if it is them: nobody talks to them any more. A carrier charges until its party has left, whoever talks to
-    /// that one by then, and so does the switch.
+    /// Ends the answered attempts whose party matches. A charged attempt stays open while its trunk leg is up, whatever
+    /// that leg is bridged to, because the carrier bills until then.
     pub(super) fn end_talks(&mut self, at: ClusterTime, is_it: impl Fn(&Party) -> bool) {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
         let outside = legs.filter(|leg| leg.line.is_some() && leg.stage == Stage::Confirmed);
@@ -99,7 +100,7 @@ impl Call {
         }
     }
 
-    /// Ends all that answered, with the call. The CDRs that cost money say why.
+    /// Ends all answered attempts when the call ends. Charged attempts get `cause`, the others normal clearing.
     pub(super) fn end_all_talks(&mut self, at: ClusterTime, cause: Cause) {
         for attempt in
             self.attempts_mut().filter(|attempt| attempt.answer.is_some() || attempt.is_inbound_charge())
@@ -109,20 +110,20 @@ impl Call {
         }
     }
 
-    /// The present attempt is answered, and so is the caller.
+    /// Marks the current attempt and the inbound attempt as answered.
     pub(super) fn answer_attempt(&mut self, now: Now) {
         for attempt in self.inbound.as_deref_mut().into_iter().chain([&mut self.attempt]) {
             attempt.answer.get_or_insert(now.cluster);
         }
     }
 
-    /// The caller never heard of that.
+    /// Undoes the answer, because the caller never received the 200.
     pub(super) fn forget_answer(&mut self) {
         self.attempt.answer = None;
         self.inbound.iter_mut().for_each(|inbound| inbound.answer = None);
     }
 
-    /// Those that become CDRs.
+    /// The attempts that become CDRs.
     pub(super) fn attempts(&self) -> impl Iterator<Item = &Attempt> {
         let all = self.tries.iter().chain([&self.attempt]).chain(self.inbound.as_deref());
         all.filter(|attempt| attempt.number != UNNUMBERED)
@@ -136,7 +137,7 @@ impl Call {
         self.attempts().map(|attempt| attempt.number).max().unwrap_or(0) + 1
     }
 
-    /// Another node made these: the last that was answered is the present one.
+    /// Restores the attempts after a takeover. The last answered one becomes the current attempt.
     pub(super) fn take_attempts(&mut self, mut made: BTreeMap<u32, Attempt>) {
         self.inbound =
             made.extract_if(.., |_, one| one.is_inbound_charge()).next().map(|(_, one)| Box::new(one));

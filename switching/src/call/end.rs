@@ -1,4 +1,4 @@
-//! The end: every leg is left as its stage demands, the media session closes, the CDR goes to the log.
+//! Hangup: releases each leg with BYE, CANCEL or a final response, closes the media session and commits the CDR.
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -11,13 +11,13 @@ use super::{Call, Chore, Creation, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
-/// Wait before an end with an unknown outcome is proposed again.
+/// The delay before an end with an unknown outcome is proposed again.
 const RETRY_MS: u64 = 2_000;
-/// The longest wait for the media's figures.
+/// The timeout for media statistics.
 const FIGURES_MS: u64 = 5_000;
 
 impl Call {
-    /// A party hung up (RFC 3261 section 15.1.2).
+    /// Handles a BYE (RFC 3261 section 15.1.2).
     pub(super) fn bye_received(&mut self, now: Now, id: LegId, key: ServerKey, message: &Message) {
         let is_caller = id == self.caller.id;
         if self.has_transferred(id) {
@@ -32,14 +32,14 @@ impl Call {
             return self.not_taken(now, id, Cause::Declined);
         }
         if matches!(leg.stage, Stage::Leaving { .. } | Stage::Over) {
-            // It was left already, and both BYEs crossed: that ends nothing but the leg.
+            // The BYE crossed ours, so it ends only this leg.
             self.refuse(id, key, message, 200, None);
             self.leg_over(id);
             return self.over_when_done();
         }
         let cause = match leg.stage {
             Stage::Invited { .. } => Cause::Cancelled,
-            // A callee may not leave a dialog that is not confirmed (section 15).
+            // A callee must not send BYE on an early dialog (section 15).
             Stage::Inviting { .. } | Stage::Cancelling { .. } => {
                 return self.refuse(id, key, message, 481, None);
             }
@@ -54,7 +54,7 @@ impl Call {
         self.over_when_done();
     }
 
-    /// A callee that leaves before the caller heard of its answer was never reached.
+    /// The cause for a callee's BYE. Before the caller has received the 200, the callee counts as unreachable.
     fn cause_of_bye(&self) -> Cause {
         match self.phase {
             Phase::Dialling { .. } | Phase::Answering { .. } => Cause::Unreachable,
@@ -66,26 +66,27 @@ impl Call {
         }
     }
 
-    /// No media: the end of a call that talks. On hold or before the answer silence is no sign; a report may cross them. Who hears the
-    /// switch may say nothing.
+    /// Ends a bridged call on media timeout. Silence is normal on hold, before the answer and while the caller is
+    /// connected to Tandem itself, and a report may cross a change to those states.
     pub(super) fn silent(&mut self, now: Now, since_ms: u64) {
         if matches!(self.phase, Phase::Talking { .. }) && !self.is_held() {
             self.finish_as_of(now, since_ms, Cause::NoMedia);
         }
     }
 
-    /// Ends the call for `cause`; the first cause stands.
+    /// Ends the call with `cause`. Later causes are ignored.
     pub(super) fn finish(&mut self, now: Now, cause: Cause) {
         self.finish_as_of(now, 0, cause);
     }
 
-    /// The same of a call that was over some time ago. Nobody pays for that, but where a carrier has had the line open, who wants to be paid.
+    /// Ends the call, backdated by `ago_ms` so that this time is not billed. `ago_ms` is ignored if an attempt is
+    /// charged, because the carrier bills for the time that its leg was up.
     pub(super) fn finish_as_of(&mut self, now: Now, ago_ms: u64, cause: Cause) {
         if matches!(self.phase, Phase::Ending { .. } | Phase::Over) {
             return;
         }
         if matches!(self.caller.stage, Stage::Invited { .. }) {
-            // What the caller never heard of is no answer.
+            // The caller never received a 200, so the call counts as unanswered.
             self.forget_answer();
         }
         if self.attempts().next().is_none() {
@@ -93,7 +94,7 @@ impl Call {
         }
         let answered = self.attempt.answer.unwrap_or(self.attempt.start);
         let is_paid = self.attempts().any(|attempt| attempt.end.is_none() && attempt.charge.is_some());
-        // A call that ends as its node wakes had its last proof of life before the stall.
+        // If the node has just resumed from a stall, the call was last known to be up before the stall.
         let ago_ms = self.outage_ms.max(now.stalled_ms).max(if is_paid { 0 } else { ago_ms });
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
         self.end_attempt(ended, cause);
@@ -113,12 +114,12 @@ impl Call {
         self.put(Chore::CloseMedia);
     }
 
-    /// Requests that were passed on and have no answer yet.
+    /// Removes and returns the relayed requests that have no final response yet.
     fn open_requests(&mut self) -> Vec<(LegId, ServerKey, Message)> {
         self.open_exchange().into_iter().chain(self.open_infos()).collect()
     }
 
-    /// Leaves one leg as its stage demands.
+    /// Releases a leg with a final response, CANCEL or BYE, depending on its stage.
     pub(super) fn leave(&mut self, now: Now, id: LegId, cause: Cause) {
         let (product, direction) = (self.settings.product.clone(), self.direction);
         self.end_asked(now, id, cause);
@@ -152,7 +153,7 @@ impl Call {
         }
     }
 
-    /// CANCEL, once the target has been heard (section 9.1).
+    /// Sends CANCEL. The target must have sent a provisional response (section 9.1).
     pub(super) fn cancel(&mut self, id: LegId, cause: Cause) {
         let Some(leg) = self.leg(id) else { return };
         let Stage::Inviting { invite, .. } = &leg.stage else { return };
@@ -162,7 +163,7 @@ impl Call {
         self.put(Output::Request { message, flow });
     }
 
-    /// BYE; the leg is over with it, whatever is answered.
+    /// Sends BYE, which ends the leg whatever the response is.
     pub(super) fn bye(&mut self, id: LegId, cause: Cause) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg(id) else { return };
@@ -176,7 +177,7 @@ impl Call {
         self.leg_over(id);
     }
 
-    /// A carrier that wants the BYE proved goes on charging until it has that.
+    /// Resends a challenged BYE with credentials: the carrier keeps billing until it gets an authenticated one.
     pub(super) fn bye_response(&mut self, id: LegId, message: &Message) {
         let Some(leg) = self.leg(id).filter(|_| message.status().is_some_and(|status| status >= 200)) else {
             return;
@@ -201,7 +202,7 @@ impl Call {
         leg.refresh = Refresh::Done;
     }
 
-    /// The lease ended under which everything was asked: the transactions went with it, and no answer will come any more.
+    /// Terminates all legs without signalling. Their transactions ended with the lease, so no response will arrive.
     fn leave_all_legs(&mut self) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
@@ -210,7 +211,8 @@ impl Call {
         }
     }
 
-    /// A call that has ended waits for no answer that can't come any more. Of one that has not, the log says what becomes of it.
+    /// Handles a new lease. An ending call stops waiting for responses; the replicated state decides the fate of any
+    /// other call.
     pub(super) fn leased(&mut self, epoch: NodeEpoch) {
         if epoch > self.node_epoch && matches!(self.phase, Phase::Ending { .. }) {
             self.leave_all_legs();
@@ -218,7 +220,7 @@ impl Call {
         }
     }
 
-    /// The call is somebody else's, or nobody's: no leg is left, nobody is told, and its CDR is written already.
+    /// Drops a call that another node owns or that the cluster has ended. Sends no SIP and proposes no CDR.
     pub(super) fn lost(&mut self) {
         if self.phase == Phase::Over {
             return;
@@ -230,15 +232,15 @@ impl Call {
         self.forget_all();
     }
 
-    /// Somebody ended the call, and the log has not heard of it.
+    /// The cause of a hangup by a party or an administrator that is not committed yet.
     fn unrecorded_wish(&self) -> Option<Cause> {
         let ends = matches!(self.phase, Phase::Ending { .. }) && !self.recorded;
         let cause = self.attempt.end.as_ref().filter(|_| ends)?.cause;
         matches!(cause, Cause::Cancelled | Cause::NormalClearing | Cause::AdminHangup).then_some(cause)
     }
 
-    /// As [`Call::lost`], heard from the log's answer to a proposal before anybody else here knows: what was asked and answered
-    /// for this call would go on being repeated.
+    /// Like [`Call::on_ownership_lost`], when a proposal's outcome is the node's first sign of the loss. Also abandons
+    /// the call's transactions, which would otherwise keep retransmitting.
     pub(super) fn lost_by_outcome(&mut self) {
         if self.phase == Phase::Over {
             return;
@@ -247,7 +249,7 @@ impl Call {
         self.outputs.push_front(Output::Abandon);
     }
 
-    /// The media session's figures are the last thing that the CDR waits for.
+    /// Stores the media statistics, which are the last thing that the CDR waits for.
     pub(super) fn figures(&mut self, now: Now, quality: Quality) {
         let Phase::Ending { figures: figures @ false, retry_ms } = &mut self.phase else { return };
         (*figures, *retry_ms) = (true, None);
@@ -258,14 +260,14 @@ impl Call {
         self.propose_end_when_ready();
     }
 
-    /// The end follows the creation in the log, never the other way round.
+    /// Proposes the end once the creation is decided, so that the end never precedes it in the Raft log.
     pub(super) fn propose_end_when_ready(&mut self) {
         if self.create != Creation::Pending && matches!(self.phase, Phase::Ending { figures: true, .. }) {
             self.propose_end();
         }
     }
 
-    /// The media's figures did not come in time, or the end is to be proposed again.
+    /// Handles the timeout for media statistics, or the retry timer of the end proposal.
     pub(super) fn end_is_due(&mut self) {
         self.phase = Phase::Ending { figures: true, retry_ms: None };
         self.propose_end_when_ready();
@@ -298,7 +300,8 @@ impl Call {
         }
     }
 
-    /// The CDR is in the log, or has to be proposed again, under the next lease if this one ended: none is ever given up.
+    /// Handles the outcome of the end proposal. An unknown outcome is retried, as is a refusal for an expired lease
+    /// (under the next one), so no CDR is dropped.
     pub(super) fn end_recorded(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         let Phase::Ending { figures: true, retry_ms } = &mut self.phase else { return };
         let again_ms = Some(now.steady_ms.saturating_add(RETRY_MS));
@@ -310,7 +313,7 @@ impl Call {
         }
         match (outcome, self.create) {
             (Some(Err(Refusal::OutcomeForgotten)) | None, _) => *retry_ms = again_ms,
-            // Its creation was carried out, and nobody heard of it.
+            // The creation was committed, but its reply was lost.
             (Some(Err(Refusal::Exists(_))), Creation::Missing) => {
                 self.create = Creation::Created;
                 self.propose_end();
@@ -322,7 +325,7 @@ impl Call {
         }
     }
 
-    /// The call is over when its CDR is recorded and no leg can still surprise us.
+    /// Enters `Phase::Over` once the CDR is committed and all legs have terminated.
     pub(super) fn over_when_done(&mut self) {
         if !self.recorded || !self.leg_ids_over() || self.phase == Phase::Over {
             return;

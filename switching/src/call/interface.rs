@@ -1,4 +1,4 @@
-//! Everything that can happen to a call, and everything that it can ask for.
+//! The inputs and outputs of the call state machine.
 
 use std::net::SocketAddr;
 
@@ -14,245 +14,221 @@ use tandem_state::{CallEpoch, Cause, Command, Flow, LegId, NodeEpoch, NodeId, Qu
 use super::{Handshake, Heard, Joiner, Sought, Wanted, Way};
 use crate::features::Request;
 
-/// Everything that can happen to a call.
+/// An event that a call handles.
 #[derive(Debug, Clone)]
 pub enum Input {
-    /// The caller's CANCEL (RFC 3261 section 9.2); the transaction layer has answered it.
+    /// The caller sent CANCEL (RFC 3261 section 9.2). The transaction layer has already responded to it.
     Cancelled,
-    /// The caller's connection is gone, and with it the INVITE.
+    /// The caller's connection closed, which ends the INVITE transaction.
     CallerGone,
-    /// A request inside a leg's dialog (section 12.2.2).
+    /// An in-dialog request (section 12.2.2).
     Request {
-        /// Whose dialog.
         leg: LegId,
-        /// Its server transaction.
+        /// The request's server transaction.
         key: ServerKey,
-        /// The request.
         message: Message,
-        /// How it came.
+        /// The flow on which the request arrived.
         flow: Flow,
     },
-    /// An ACK to a 2xx (section 13.2.2.4); it has no transaction.
+    /// An ACK for a 2xx (section 13.2.2.4), which has no transaction.
     Acknowledged {
-        /// Whose dialog.
         leg: LegId,
-        /// The ACK.
         message: Message,
     },
-    /// A response to a request of ours, retransmitted 2xx to INVITE too (RFC 6026).
+    /// A response to one of our requests, including a retransmitted 2xx to INVITE (RFC 6026).
     Response {
-        /// Whose dialog.
         leg: LegId,
-        /// The response.
         message: Message,
     },
-    /// A request of ours got no final response (section 8.1.3.1).
+    /// One of our requests got no final response (section 8.1.3.1).
     Unanswered {
-        /// Whose dialog.
         leg: LegId,
-        /// Of which request.
         method: Method,
-        /// And its CSeq number.
         cseq: u32,
     },
-    /// What became of a proposal; `None` when that is not known and the node gave up asking.
+    /// The outcome of a proposal.
     Proposed {
-        /// Which.
         what: Proposal,
-        /// How it was answered.
+        /// `None` if the outcome is unknown and the node has stopped retrying.
         outcome: Option<Result<Reply, Refusal>>,
     },
-    /// What [`Chore::OpenEnds`] asked for, as far as there were any: each with our RTP address.
+    /// The media ends opened for [`Chore::OpenEnds`], each with its local RTP address. There may be fewer than
+    /// requested.
     Ends(Vec<(EndId, SocketAddr)>),
-    /// The phones that [`Chore::Seek`] asked for.
+    /// The targets resolved for [`Chore::Seek`].
     Found(Vec<Sought>),
-    /// Somebody takes the call by an INVITE of his own.
+    /// Another party takes the call with an INVITE of its own, as in call pickup.
     Joined(Box<Joiner>),
-    /// Somebody pressed 0 to 9, `*`, `#` or A to D.
+    /// A DTMF digit: 0 to 9, `*`, `#` or A to D.
     Pressed {
-        /// By his end of the media session.
+        /// The sender's media end.
         end: EndId,
-        /// Which.
         digit: char,
     },
-    /// All of this clip was played.
+    /// The clip with this ID has played to its end.
     Played(u32),
-    /// The fax machines have agreed on a modem, by sound (DCS of ITU-T T.30).
+    /// The fax machines have agreed on a modem over audio (DCS in ITU-T T.30).
     FaxAgreed,
-    /// No media on any leg for the configured time.
+    /// No leg has sent media for the configured time.
     MediaSilent {
-        /// For how long.
+        /// The duration of the silence.
         since_ms: u64,
     },
-    /// The party at this end accepted the re-INVITE of a takeover, and sends no RTP here.
+    /// The party at this media end accepted the re-INVITE of a takeover, but sends no RTP to this node.
     Unheard(EndId),
-    /// One side alone has sent none for a while.
+    /// One party has sent no media for a while.
     EndSilent {
-        /// By its end of the media session.
         end: EndId,
-        /// For how long.
+        /// The duration of the silence.
         since_ms: u64,
     },
-    /// A browser has agreed on keys.
+    /// A WebRTC client has completed the DTLS handshake.
     Handshake {
-        /// By its end of the media session.
         end: EndId,
-        /// Who it is, and which.
         handshake: Handshake,
     },
-    /// What a server says to [`Chore::Question`].
+    /// The webhook response for [`Chore::Question`].
     ServerAnswered {
-        /// To which.
+        /// The request's sequence number.
         number: u32,
-        /// This.
         answer: Answer,
     },
-    /// The ids of the messages that [`Request::ListVoicemail`] asked for, new ones first.
+    /// The voicemail message IDs for [`Request::ListVoicemail`], new messages first.
     Mailbox(Vec<String>),
-    /// How the caller stands in the queue that [`Request::QueueStatus`] asked for; `None`: it is no more.
+    /// The caller's queue status for [`Request::QueueStatus`]; `None` if the queue has been deleted.
     Standing(Option<Standing>),
-    /// What the log says of him there.
+    /// An update from the replicated state about the caller's turn in the queue.
     Turn(Turn),
-    /// For the step of its callflow: what that has asked for, or what the log says.
+    /// An event for the current call flow step: the result of an action, or a change in the replicated state.
     Told(Event),
-    /// Whether the log wants the call recorded.
+    /// A committed change to the call recording.
     Taped(TapeStep),
-    /// A supervisor hears the call; `None`: nobody does any more.
+    /// A supervisor monitors the call; `None` when monitoring ends.
     Heard(Option<Heard>),
-    /// All who are in the caller's room meet at this node.
+    /// The caller's conference is hosted at the given node.
     Meet {
-        /// Which.
         at: NodeId,
     },
-    /// Media figures, asked for by [`Chore::CloseMedia`].
+    /// The media statistics that [`Chore::CloseMedia`] requested.
     MediaFigures(Quality),
-    /// An operator, a tenant admin or the node itself ends the call.
+    /// An operator, a tenant administrator or the node ends the call.
     HangUp(Cause),
-    /// The log ended the call without this node, whose lease had run out, or gave it to another: it is no longer this node's
-    /// to speak for.
+    /// The node must stop signalling for the call: the cluster ended it after the node's lease expired, or gave it to
+    /// another node.
     Lost,
-    /// The node has a lease of this epoch. What was asked under an earlier one has no answer any more.
+    /// The node holds a lease of this epoch. Requests sent under an earlier lease will get no response.
     Leased {
-        /// The epoch.
         epoch: NodeEpoch,
     },
-    /// Hand the call over to this node.
+    /// Hand the call over to another node.
     Move {
-        /// Which.
         to: NodeId,
     },
-    /// The node that held a leg's flow is lost; its phone may be reached by these ways.
+    /// The node that held a leg's flow is down.
     FlowLost {
-        /// Whose.
         leg: LegId,
-        /// The best first; may be none.
+        /// Other paths to the phone, best first. May be empty.
         ways: Vec<Way>,
     },
-    /// The phone of a leg that was taken over, or lost its flow, has come back by another way.
+    /// A leg's phone is reachable by a new path, after a takeover or the loss of its flow.
     Reachable {
-        /// Whose.
         leg: LegId,
-        /// This one.
         way: Way,
     },
-    /// The fault switch of test builds.
+    /// Makes the call panic, for fault injection in test builds.
     #[cfg(feature = "faults")]
     Fault,
 }
 
-/// Everything that a call can ask for.
+/// An action that a call asks its node to perform.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Output {
-    /// Answer a server transaction.
+    /// Send a response in a server transaction.
     Respond {
-        /// Which.
         key: ServerKey,
-        /// With what; a 2xx to INVITE may be given again (RFC 6026 section 7.1).
+        /// A 2xx to INVITE may be passed again, to retransmit it (RFC 6026 section 7.1).
         message: Message,
     },
-    /// Open a client transaction.
+    /// Start a client transaction.
     Request {
-        /// The request; its branch names the leg.
+        /// The request. Its Via branch identifies the leg.
         message: Message,
-        /// By which way.
         flow: Flow,
     },
-    /// The call's new owner answers these.
+    /// Forward these requests to the call's new owner, which responds to them.
     PassOn {
-        /// Each with its server transaction here, which ends.
+        /// Each request with its local server transaction, which ends.
         requests: Vec<(ServerKey, Message, Flow)>,
     },
-    /// By the log's word the call is another's: nothing more is asked or answered in its dialogs.
+    /// Another node owns the call: stop all transactions of its dialogs.
     Abandon,
-    /// Take over the server transaction that this INVITE opened at another node; [`Output::Respond`] answers it.
+    /// Take over the server transaction that this INVITE started at another node. [`Output::Respond`] responds to it.
     Adopt {
-        /// As it came.
+        /// The INVITE as it was received.
         invite: Message,
-        /// The way to its sender.
+        /// The flow to the caller.
         flow: Flow,
     },
-    /// Requests for this leg come here from now on.
+    /// Route this leg's requests to this call.
     Listen(LegId),
-    /// This is for the node, and no concern of the endpoint.
+    /// An effect for the node, which does not involve the SIP endpoint.
     Do(Chore),
 }
 
-/// What a call asks of its node besides the endpoint.
+/// An effect that the node performs for a call outside the SIP endpoint.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Chore {
-    /// Send without a transaction: the ACK to a 2xx.
+    /// Send a message without a transaction, such as the ACK for a 2xx.
     Send {
-        /// The message.
         message: Message,
-        /// By which way.
         flow: Flow,
     },
-    /// Put to the log, and answer with [`Input::Proposed`].
+    /// Propose a command to the Raft log, and reply with [`Input::Proposed`].
     Propose {
-        /// For the answer.
+        /// Returned with the outcome.
         what: Proposal,
-        /// The command.
         command: Box<Command>,
     },
-    /// Open so many more ends of the media session, and answer with [`Input::Ends`].
+    /// Open this many more media ends, and reply with [`Input::Ends`].
     OpenEnds(usize),
-    /// Find these phones, and answer with [`Input::Found`].
+    /// Resolve these targets, and reply with [`Input::Found`].
     Seek(Box<Wanted>),
     /// Pass this to [`crate::features::handle`], and carry out its response.
     Feature(Request),
-    /// A machine speaks to the caller's, by the wire of the next plan; answered with [`Event::Faxed`].
+    /// Run a fax terminal towards the caller, on the external port of the next media plan. The result is
+    /// [`Event::Faxed`].
     Fax(Fax),
-    /// Put a plan in force.
+    /// Apply a media plan.
     SetMedia(MediaPlan),
-    /// The pieces of this recording, which the next plan begins, are of this.
+    /// Register the metadata of a call recording that the next media plan starts.
     Record {
-        /// As the plan names it.
+        /// The recording's ID in the media plan.
         recording: u128,
-        /// Of the call: another node may have begun it.
+        /// The call epoch. Another node may have started the recording.
         epoch: CallEpoch,
-        /// As far as it is known before its end.
+        /// The metadata that is known before the recording ends.
         taken: Box<Taken>,
     },
-    /// The recording [`name_of`] the call, which the next plan begins, is what its caller is called.
+    /// The next media plan starts to record the caller's spoken name, under the ID that [`name_of`] returns.
     RecordName,
-    /// Ask a server, and answer with [`Input::ServerAnswered`].
+    /// Send a webhook request, and reply with [`Input::ServerAnswered`].
     Question {
-        /// Counts them.
+        /// The request's sequence number.
         number: u32,
-        /// This.
         question: Box<Question>,
     },
-    /// All of it was said; its last pieces are on their way.
+    /// This recording has ended. Its last chunks are still in flight.
     Recorded(u128),
-    /// Close the media session, and answer with [`Input::MediaFigures`].
+    /// Close the media session, and reply with [`Input::MediaFigures`].
     CloseMedia,
-    /// Close the media session in a moment, and ask for no figures: the call's new owner is telling the phones.
+    /// Close the media session after a short delay, without statistics. The call's new owner is sending re-INVITEs to
+    /// the phones.
     LeaveMedia,
-    /// The call was to end for this, and nothing in the log says so: it is the new owner's to carry out.
+    /// Forward an uncommitted hangup to the call's new owner.
     PassOnHangUp(Cause),
-    /// Nobody at this address of a carrier's takes calls: others are tried first for a while.
+    /// This carrier address has failed: try other addresses first for a while.
     Avoid(SocketAddr),
-    /// And no more.
+    /// Stop routing this leg's messages to the call.
     Forget(LegId),
 }
 
@@ -268,25 +244,25 @@ impl From<Request> for Output {
     }
 }
 
-/// Which of a call's proposals.
+/// The kind of a call's Raft proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Proposal {
-    /// The call itself.
+    /// Creates the call's record.
     Create,
-    /// It rings; nothing waits for it.
+    /// Notes that a target is ringing. Nothing waits for the commit.
     Note,
-    /// What has become of it; nothing waits for it.
+    /// A checkpoint of the call's current state. Nothing waits for the commit.
     Shape,
-    /// The answer, before the caller's 200.
+    /// The answer, committed before the caller's 200.
     Answer,
-    /// A hold or resume, before its 200.
+    /// The result of an offer/answer exchange, such as hold or resume, committed before its 200.
     Exchange,
-    /// To be another node's.
+    /// The handover to another node.
     Move,
-    /// Money for those who are to be rung.
+    /// Reserves credit before targets are dialled.
     Pay,
-    /// The same for a longer talk.
+    /// Extends the credit reservation by another interval.
     Stretch,
-    /// The end, with its CDRs.
+    /// The call's end, with its CDRs.
     End,
 }

@@ -1,4 +1,4 @@
-//! One dialog with one phone, as the call sees it.
+//! A call leg: one SIP dialog with a phone or a trunk, and its media state.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -23,99 +23,98 @@ use crate::routing::trunks::Line;
 /// One leg of a call.
 #[derive(Debug, Clone)]
 pub struct Leg {
-    /// Unique in the cluster; its local tag and the user part of its Contact.
+    /// Unique in the cluster. Also the dialog's local tag and the user part of our Contact.
     pub id: LegId,
     pub(super) direction: LegDirection,
     pub(super) party: Party,
     pub(super) flow: Flow,
-    /// `host:port` of the flow's node as the far end knows it.
+    /// The `host:port` of the flow node, as the peer knows it.
     pub(super) sent_by: String,
-    /// Other flows of the same phone, or other ways to outside, for when this one fails.
+    /// Failover targets: other flows of the same phone, or other outbound routes.
     pub(super) next: VecDeque<Target>,
-    /// The trunk, if a carrier is at the other end.
+    /// The trunk, if the peer is a carrier.
     pub(super) line: Option<Arc<Line>>,
     pub(super) challenge: Option<Challenge>,
-    /// More than 100 Trying was said to our INVITE.
+    /// Our INVITE got a provisional response above 100 Trying.
     pub(super) rings: bool,
-    /// INVITEs of ours that were followed by others.
+    /// Our earlier INVITEs that were abandoned for another target.
     pub(super) given_up: Vec<GivenUp>,
-    /// Our BYE to a carrier, which may want it proved, waits for its answer.
+    /// The cause in our BYE to a carrier, kept until the final response in case the BYE is challenged.
     pub(super) parting: Option<Cause>,
-    /// Ways to the phone of a leg that was taken over; the first is in use.
+    /// Paths to the phone after a takeover. The first is in use.
     pub(super) ways: VecDeque<Way>,
     pub(super) refresh: Refresh,
-    /// A phone that was rung and says nothing at all until then is not there.
+    /// When a target that has not responded to our INVITE counts as unreachable.
     pub(super) silent_until_ms: u64,
-    /// When its far end was asked.
+    /// When our INVITE was sent.
     pub(super) asked_ms: u64,
-    /// What it is told now is no more than a wish.
+    /// If the peer rejects the pending re-INVITE, the call continues.
     pub(super) may_refuse: bool,
     /// How far the leg's media has moved to this node after a takeover.
     pub(super) media_move: super::failover::retarget::MediaMove,
-    /// Its next re-INVITE changes between sound and T.38.
+    /// Set if the next re-INVITE switches between audio and T.38.
     pub(super) switchover: Option<Box<super::features::fax::Switchover>>,
-    /// How often in a row its phone said nothing at all to being told.
+    /// The number of consecutive re-INVITEs that got no response.
     pub(super) unheard: u32,
     pub(super) dialog: Dialog,
     pub(super) stage: Stage,
-    /// The INVITE of ours that opened it, kept for an answer that crosses our CANCEL.
+    /// Our initial INVITE, kept for a 2xx that crosses our CANCEL.
     pub(super) opened: Option<Message>,
-    /// Tags of forks that answered too and were left.
+    /// The To tags of other forks that also answered and were sent BYE.
     pub(super) forks: Vec<String>,
     pub(super) opened_cseq: u32,
     pub(super) media: LegMedia,
     pub(super) hold: Hold,
     pub(super) answered: Option<ClusterTime>,
-    /// A 2xx of ours that waits for its ACK.
+    /// Our 2xx that is waiting for its ACK.
     pub(super) unacknowledged: Option<Unacknowledged>,
-    /// Our ACK to the far end's last 2xx, sent again when that is (RFC 3261 section 13.2.2.4).
+    /// Our ACK for the peer's last 2xx, resent if the 2xx is retransmitted (RFC 3261 section 13.2.2.4).
     pub(super) ack: Option<(u32, Message)>,
-    /// CSeq of a 2xx with an offer: its ACK waits for the other side's answer.
+    /// The CSeq of a 2xx whose ACK is still to be sent. If the 2xx has an offer, the ACK waits for the other leg's
+    /// answer.
     pub(super) ack_due: Option<u32>,
-    /// Why it was rung in vain.
+    /// The cause with which our INVITE failed.
     pub(super) failed: Option<Cause>,
-    /// The dialog at its phone that this one takes the place of.
+    /// The `Replaces` value: the dialog at the phone that this leg replaces.
     pub(super) replaces: Option<String>,
     pub(super) asked: Asked,
-    /// Keys that may become a code.
+    /// DTMF digits collected towards an in-call feature code.
     pub(super) keyed: super::features::transfer::Keyed,
-    /// It has so many channels: it rings when the log has found one.
+    /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.
     pub(super) is_counted: bool,
-    /// It is asked to answer by itself.
+    /// The INVITE requests auto-answer.
     pub(super) is_intercom: bool,
-    /// It is called with encrypted sound.
+    /// The INVITE offers SRTP.
     pub(super) wants_srtp: bool,
-    /// It is offered the switch's own codecs, and not the other side's.
+    /// The INVITE offers Tandem's own codecs instead of the other leg's.
     pub(super) is_offered_ours: bool,
-    /// What it was told before the answer, if it wants to acknowledge that.
+    /// The state of our reliable provisional responses, if the peer requires 100rel.
     pub(super) told: Option<super::signalling::prack::Told>,
-    /// `RSeq` that was acknowledged last, by the tag of each fork.
+    /// The last `RSeq` for which we sent a PRACK, by the To tag of each fork.
     pub(super) heard: Vec<(String, u32)>,
     pub(super) session: Option<Session>,
-    /// The shortest session that its far end agrees to, in seconds.
+    /// The peer's `Min-SE`, in seconds.
     pub(super) session_min: Option<u32>,
-    /// Whether its phone is still there.
+    /// The pending in-dialog OPTIONS ping.
     pub(super) question: Option<Question>,
 }
 
-/// How far a leg's dialog has come.
+/// The state of a leg's dialog.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Stage {
-    /// The far end called; no final response yet.
+    /// The peer's INVITE has no final response yet.
     Invited { key: ServerKey, invite: Message },
-    /// We called; `provisional` once something was heard, which is when a CANCEL may go (section 9.1).
+    /// Our INVITE has no final response yet. CANCEL may be sent only after a provisional response (section 9.1).
     Inviting { invite: Message, provisional: bool, cancel: Option<Cause> },
-    /// CANCEL was sent; its final response or a crossing 2xx is awaited.
+    /// We sent CANCEL, and wait for the INVITE's final response, which may be a 2xx that crossed it.
     Cancelling { cause: Cause },
-    /// Both sides agreed.
     Confirmed,
-    /// To be left by BYE once the ACK to our 2xx is here (section 15).
+    /// BYE will be sent once the ACK for our 2xx arrives (section 15).
     Leaving { cause: Cause },
-    /// Done.
     Over,
 }
 
-/// Whether the far end has put us on hold (RFC 3264 section 8.4).
+/// Whether the peer has put the call on hold (RFC 3264 section 8.4).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) enum Hold {
     #[default]
@@ -123,11 +122,11 @@ pub(super) enum Hold {
     Held,
 }
 
-/// Session descriptions of both sides, and our `o=` line's numbers.
+/// A leg's local and remote SDP, and the session ID and version of our `o=` line.
 #[derive(Debug, Clone)]
 pub(super) struct LegMedia {
     pub(super) end: EndId,
-    /// `address:port` that the far end is told for RTP.
+    /// The RTP address that our SDP advertises.
     pub(super) here: std::net::SocketAddr,
     pub(super) local: Option<Arc<str>>,
     pub(super) remote: Option<Arc<str>>,
@@ -135,13 +134,13 @@ pub(super) struct LegMedia {
     pub(super) version: u64,
     pub(super) codec: String,
     pub(super) lines: Vec<super::media::extra_streams::Beside>,
-    /// By which we encrypt what goes there, if it is.
+    /// Our SRTP master key, if the leg is encrypted.
     pub(super) key: Option<MasterKey>,
-    /// Our side of what a browser wants beside that.
+    /// Our ICE and DTLS state, if the peer is a WebRTC client.
     pub(super) browser: Option<Box<super::media::webrtc::Browser>>,
 }
 
-/// A 2xx to INVITE is sent again until its ACK comes (RFC 3261 section 13.3.1.4).
+/// A 2xx to INVITE, which is retransmitted until its ACK arrives (RFC 3261 section 13.3.1.4).
 #[derive(Debug, Clone)]
 pub(super) struct Unacknowledged {
     pub(super) key: ServerKey,
@@ -150,13 +149,13 @@ pub(super) struct Unacknowledged {
     pub(super) next_ms: u64,
     pub(super) wait_ms: u64,
     pub(super) until_ms: u64,
-    /// Without an ACK the call ends. Not so for one that a former owner may have sent before, and been answered.
+    /// The call ends if no ACK arrives. False if a previous owner may already have sent this 2xx and received the ACK.
     pub(super) is_first: bool,
 }
 
 /// T1, the round-trip estimate.
 const T1_MS: u64 = 500;
-/// T2, the longest wait between repeats.
+/// T2, the maximum retransmission interval.
 const T2_MS: u64 = 4_000;
 
 impl Leg {
@@ -171,7 +170,8 @@ impl Leg {
         self.stage == Stage::Over
     }
 
-    /// Turns to the next flow of its phone (RFC 5626 section 5.3), or to the next way to outside; false when there is none.
+    /// Fails over to the phone's next flow (RFC 5626 section 5.3) or to the next outbound route. Returns false if there
+    /// is none.
     pub(super) fn turn_to_next_flow(&mut self) -> bool {
         let Some(next) = self.next.pop_front() else { return false };
         (self.flow, self.sent_by) = (next.flow, next.sent_by);
@@ -185,19 +185,18 @@ impl Leg {
         true
     }
 
-    /// It leads to this carrier.
     pub(super) fn is_by(&self, trunk: &str) -> bool {
         self.line.as_ref().is_some_and(|line| line.trunk == trunk)
     }
 
-    /// Both parties are named as this carrier knows them.
+    /// Assigns the trunk, and sets From and To in the format that its carrier expects.
     pub(super) fn speak_by(&mut self, line: Arc<Line>) {
         self.dialog.local = name_addr(&line.shown.caller.name, &line.shown.caller.uri, Some(self.id));
         self.dialog.remote = name_addr("", &line.called, None);
         self.line = Some(line);
     }
 
-    /// It still rings, or may still take the call.
+    /// Whether the leg can still win the call: it is ringing or waits for answer confirmation.
     pub(super) fn is_open_attempt(&self) -> bool {
         self.may_answer() || self.is_asked()
     }
@@ -206,14 +205,15 @@ impl Leg {
         matches!(self.stage, Stage::Inviting { cancel: None, .. })
     }
 
-    /// It was rung, and has said nothing yet; or a carrier says that it tries, and another one may do better.
+    /// Whether the response deadline applies: our INVITE has had no response, or a carrier has sent only 100 Trying and
+    /// another route is available.
     pub(super) fn is_unheard(&self) -> bool {
         let may_do_better = self.line.is_some() && !self.next.is_empty() && !self.rings;
         matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. })
             || (may_do_better && self.may_answer())
     }
 
-    /// Begins to wait for the ACK to a 2xx of ours.
+    /// Starts to retransmit our 2xx until its ACK arrives.
     pub(super) fn await_ack(&mut self, now_ms: u64, key: ServerKey, response: Message, cseq: u32) {
         self.unacknowledged = Some(Unacknowledged {
             key,
@@ -226,14 +226,14 @@ impl Leg {
         });
     }
 
-    /// A 2xx of ours is out that ends the call if it is not acknowledged.
+    /// Whether a 2xx of ours is pending that ends the call if it gets no ACK.
     pub(super) fn awaits_ack(&self) -> bool {
         self.unacknowledged.as_ref().is_some_and(|wait| wait.is_first)
     }
 }
 
 impl Unacknowledged {
-    /// Schedules the repeat after this one.
+    /// Schedules the next retransmission.
     pub(super) fn back_off(&mut self, now_ms: u64) {
         self.wait_ms = (self.wait_ms * 2).min(T2_MS);
         self.next_ms = now_ms + self.wait_ms;

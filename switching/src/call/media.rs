@@ -1,4 +1,4 @@
-//! Descriptions and plans: what each side is told, and who hears whom.
+//! SDP offer/answer for each leg, and the call's media plan: codecs, SRTP keys, transcoding and music on hold.
 
 pub(super) mod extra_streams;
 pub(super) mod timeout;
@@ -22,7 +22,7 @@ use super::{Call, Chore, Phase};
 use crate::machine::Now;
 use crate::routing::trunks::Line;
 
-/// An INVITE without a description, or with one that has sound in plain RTP or a fax, can be relayed.
+/// Whether an INVITE can be relayed: it has no body, or its SDP has an audio or T.38 stream that Tandem supports.
 pub fn is_relayable(invite: &Message) -> bool {
     match messages::description(invite) {
         Some(text) => Sdp::parse(&text).is_ok_and(|sdp| relay::main_line(&sdp).is_some()),
@@ -30,18 +30,19 @@ pub fn is_relayable(invite: &Message) -> bool {
     }
 }
 
-/// The sender of this description doesn't want to hear the other side (RFC 3264 section 8.4).
+/// Whether this SDP puts the call on hold (RFC 3264 section 8.4).
 pub(super) fn is_hold(description: &str) -> bool {
     Sdp::parse(description).is_ok_and(|sdp| sdp.is_hold())
 }
 
 impl Leg {
-    /// What this leg is told when the other side says `far`: our address, and a new version of our `o=` line.
+    /// Builds this leg's local SDP from the other leg's SDP `far`, with our address and `o=` line.
     pub(super) fn local_description(&mut self, far: &str) -> Option<Arc<str>> {
         self.describe(far, None)
     }
 
-    /// What somebody is offered who is rung for this leg. One that is on hold was told so by who rang off since.
+    /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
+    /// stems from a party that has left the call.
     pub(super) fn offer_for_others(&self) -> Option<Arc<str>> {
         let said = self.media.remote.clone()?;
         let Ok(mut sdp) = Sdp::parse(&said) else { return Some(said) };
@@ -55,17 +56,17 @@ impl Leg {
         Some(sdp.to_string().into())
     }
 
-    /// The same as an answer: line by line what this leg offered.
+    /// Like `relay_sdp`, but as an answer whose `m=` lines match this leg's offer.
     pub(super) fn local_answer(&mut self, far: &str) -> Option<Arc<str>> {
         let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
         self.describe(far, offer.as_ref())
     }
 
-    /// What says the same as before keeps its version (RFC 3264 section 8).
+    /// An unchanged SDP keeps its version (RFC 3264 section 8).
     fn describe(&mut self, far: &str, offer: Option<&Sdp>) -> Option<Arc<str>> {
         let far = Sdp::parse(far).ok()?;
         let mut sdp = self.said_from_here(&far, |ours| relay::rewrite(&far, ours));
-        // Nearly all have one line, and always had.
+        // Fast path: most sessions only ever have one `m=` line.
         let last = || self.media.local.as_deref().filter(|last| last.matches("\nm=").count() > 1);
         match offer {
             Some(offer) => sdp = relay::aligned(sdp, offer),
@@ -77,7 +78,8 @@ impl Leg {
         Some(self.say(sdp))
     }
 
-    /// What the switch itself says to this leg's offer, or as an offer where there was none. `None`: they have no codec in common.
+    /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
+    /// Returns `None` if there is no common codec.
     pub(super) fn speak(&mut self) -> Option<Arc<str>> {
         let offer = match self.media.remote.as_deref() {
             Some(offer) => Some(Sdp::parse(offer).ok()?),
@@ -91,10 +93,10 @@ impl Leg {
         Some(self.say(sdp))
     }
 
-    /// The same inside of its dialog. After `None` all stays as it was.
+    /// Like `own_sdp`, for a re-INVITE or UPDATE. The session is unchanged if this returns `None`.
     pub(super) fn reply_to(&mut self, offer: Option<Arc<str>>, accepts_t38: bool) -> Option<Arc<str>> {
         if offer.is_none() && accepts_t38 && self.t38().is_some() {
-            // A refresh of the session must not end a long fax.
+            // A session refresh must not interrupt a long fax.
             return self.renewed_offer();
         }
         let before = std::mem::replace(&mut self.media.remote, offer);
@@ -105,7 +107,7 @@ impl Leg {
         reply
     }
 
-    /// Our key, in the words of the far end's where that was first.
+    /// Our SDES `a=crypto` attribute, with the peer's tag and suite if the peer has sent one.
     pub(super) fn own_crypto(&self) -> Option<Crypto> {
         let MasterKey(key) = self.media.key?;
         let (tag, suite) = match (&self.media.browser, self.their_crypto()) {
@@ -121,21 +123,21 @@ impl Leg {
         Sdp::parse(said).ok()?.audio()?.crypto()
     }
 
-    /// What goes there is encrypted by a key that was never used before.
+    /// Derives a fresh SRTP key for the media that we send.
     pub(super) fn encrypt(&mut self, secret: &Secret) {
         let (id, version, cseq) = (self.id.0, self.media.version, self.dialog.local_cseq);
         let name = [&id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes()].concat();
         self.media.key = Some(secret.key(&name));
     }
 
-    /// Who calls with encrypted sound is answered so.
+    /// Enables SRTP if the peer offered it.
     pub(super) fn encrypt_like_them(&mut self, secret: &Secret) {
         if self.their_crypto().is_some() {
             self.encrypt(secret);
         }
     }
 
-    /// It was offered encrypted sound, and wants none.
+    /// Whether the peer answered our SRTP offer with plain RTP.
     pub(super) fn is_answered_in_clear(&self) -> bool {
         match self.media.browser {
             Some(_) => !self.media.remote.as_deref().is_some_and(|said| said.contains("\na=fingerprint:")),
@@ -143,8 +145,8 @@ impl Leg {
         }
     }
 
-    /// A carrier has answered with none of the codecs for sound that it was offered, or refused all streams (RFC 3264 section 6).
-    /// Nobody would hear anything, and the caller would pay for that.
+    /// Whether a carrier answered with none of the offered audio codecs, or rejected all streams (RFC 3264 section 6).
+    /// Such a call would be billed but have no audio.
     pub(super) fn is_answered_with_foreign_codec(&self) -> bool {
         let read =
             |said: &Option<Arc<str>>| self.line.as_ref().and_then(|_| Sdp::parse(said.as_deref()?).ok());
@@ -153,7 +155,7 @@ impl Leg {
         };
         let Some(offered) = offer.audio() else { return false };
         let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };
-        // A payload type that the answer does not explain means what the offer said.
+        // A payload type that the answer does not define has the meaning that the offer gave it.
         let types = answered.formats.iter().filter_map(|format| format.parse().ok());
         let codecs = types.filter_map(|number| answered.codec(number).or_else(|| offered.codec(number)));
         let ours = offered.codecs();
@@ -162,15 +164,15 @@ impl Leg {
             .any(|codec| ours.iter().any(|our| our.name.eq_ignore_ascii_case(&codec.name)))
     }
 
-    /// The key of a former owner goes on: some phones take no other in the middle of a call. Our stream is another one, so that nothing is
-    /// encrypted twice alike.
+    /// Restores the previous owner's SRTP key, because some phones reject a new key mid-call. This node sends a
+    /// different RTP stream, so no keystream is reused.
     pub(super) fn encrypt_as_before(&mut self) {
         let said = self.media.local.as_deref().filter(|said| said.contains("\na=crypto:"));
         let crypto = said.and_then(|said| Sdp::parse(said).ok()?.audio()?.crypto());
         self.media.key = crypto.map(|crypto| MasterKey(crypto.key));
     }
 
-    /// Of what a carrier offers, only the codecs count that may be used there.
+    /// Removes the codecs that the trunk does not allow from a carrier's offer.
     pub(super) fn keep_codecs_of_line(&mut self) {
         let Some(rules) = self.line.as_ref().filter(|line| !line.codecs.is_empty()) else { return };
         let Some(mut sdp) = self.media.remote.as_deref().and_then(|said| Sdp::parse(said).ok()) else {
@@ -182,7 +184,7 @@ impl Leg {
         }
     }
 
-    /// None of the codecs that may be used there is among these.
+    /// Whether the trunk allows none of the codecs in `offer`.
     pub(super) fn may_use_none_of(&self, offer: &str) -> bool {
         let rules = self.line.as_ref().filter(|line| !line.codecs.is_empty());
         let line =
@@ -192,13 +194,13 @@ impl Leg {
 
     pub(super) fn say(&mut self, mut sdp: Sdp) -> Arc<str> {
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
-            // What is not left to choose among stays: its far end refuses that by itself.
+            // If no allowed codec would remain, the line stays unchanged and the peer rejects it.
             self.line.iter().filter(|line| !line.codecs.is_empty()).for_each(|rules| {
                 line.keep_codecs(&rules.codecs);
             });
             self.secure(line);
         }
-        // It names the session, and stays when the call goes elsewhere (RFC 8866 section 5.2).
+        // The origin address identifies the session, so it stays when the call moves (RFC 8866 section 5.2).
         if let Some(address) = self.media.local.as_deref().and_then(origin_address) {
             sdp.origin.address = address.to_owned();
         }
@@ -211,11 +213,12 @@ impl Leg {
         text
     }
 
-    /// A description of the lines of `shape`, from our address and ports: the one with the sound passes, and those beside it that have an end.
+    /// Calls `build` with our address and a port for each `m=` line of `shape`. The main line gets a port, and so does
+    /// each extra stream that has a media end.
     pub(super) fn said_from_here<T>(&self, shape: &Sdp, say: impl FnOnce(&Ours<'_>) -> T) -> T {
         let here = self.media.here;
         let beside = |(which, _)| {
-            // Browsers have all in one flow, and there is sound alone in it.
+            // WebRTC clients bundle all streams on one transport, on which Tandem carries only audio.
             let line =
                 self.media.lines.iter().find(|line| line.which == which && self.media.browser.is_none());
             line.map(|line| line.here.port())
@@ -227,7 +230,7 @@ impl Leg {
         say(&Ours { session_id, version, address: &address, ports: &ports })
     }
 
-    /// What the media workers need to know of this leg's far end.
+    /// The media plan for this leg's media end.
     pub(super) fn end_plan(&self) -> EndPlan {
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut plan = EndPlan::symmetric(self.media.end, None);
@@ -247,12 +250,12 @@ impl Leg {
         });
         match keys {
             Some(keys) => EndPlan { srtp: Some(keys), ..plan },
-            // Nobody says in the clear what was to be encrypted.
+            // Never fall back to plain RTP when SRTP was negotiated.
             None => EndPlan { may_send: false, may_receive: false, ..plan },
         }
     }
 
-    /// The same with what its far end says of a line.
+    /// Sets the remote address and the direction in `plan` from an `m=` line of the peer's SDP.
     pub(super) fn described(&self, mut plan: EndPlan, sdp: &Sdp, line: &Media) -> EndPlan {
         plan.signals_from = Some(self.flow.remote.ip());
         let destination =
@@ -269,7 +272,7 @@ impl Leg {
         plan
     }
 
-    /// What the numbers of its payload types mean, as we told it; of those that it has too.
+    /// The payload types of our SDP that the peer's SDP lists too.
     pub(super) fn payloads(&self) -> Vec<PayloadType> {
         let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
         let (local, remote) = (read(&self.media.local), read(&self.media.remote));
@@ -281,19 +284,20 @@ impl Leg {
         codecs.into_iter().filter(has).map(payload).collect()
     }
 
-    /// Whoever talked to this far end had put it on hold.
+    /// Whether our last SDP put this peer on hold.
     pub(super) fn is_told_to_wait(&self) -> bool {
         let told = self.media.local.as_deref().and_then(|text| Sdp::parse(text).ok());
         let direction = told.as_ref().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
         direction.is_some_and(|direction| direction != Direction::SendRecv)
     }
 
-    /// By which payload type it tells its keys.
+    /// The payload type for DTMF (RFC 4733 telephone-event).
     fn event_number(&self) -> Option<u8> {
         Sdp::parse(self.media.local.as_deref()?).ok()?.audio()?.telephone_event()
     }
 
-    /// Whether what was agreed with this leg is what somebody else says too: the same codec and digits, by the same numbers, both ways.
+    /// Whether another SDP matches our SDP for this leg in codec, payload types for audio and DTMF, direction and extra
+    /// streams.
     pub(super) fn speaks_like(&self, theirs: &str) -> bool {
         let agreed = |text: &str| {
             let sdp = Sdp::parse(text).ok()?;
@@ -304,14 +308,14 @@ impl Leg {
         self.media.local.as_deref().is_some_and(|ours| agreed(ours) == agreed(theirs))
     }
 
-    /// Notes the codec that this far end and we agreed on.
+    /// Stores the codec that was negotiated on this leg.
     pub(super) fn note_own_codec(&mut self) {
         if let Some(codec) = self.agreed_codec() {
             self.media.codec = codec;
         }
     }
 
-    /// The first of ours that the far end has too, whoever of the two offered.
+    /// The first codec in our SDP that the peer's SDP lists too, whichever side made the offer.
     pub(super) fn agreed_codec(&self) -> Option<String> {
         Some(self.agreed_payload()?.label())
     }
@@ -327,12 +331,12 @@ impl Leg {
     }
 }
 
-/// The address in the `o=` line of a description of ours.
+/// The address in the `o=` line of an SDP that Tandem generated.
 pub(super) fn origin_address(said: &str) -> Option<&str> {
     said.lines().nth(1)?.split(' ').next_back()
 }
 
-/// The codec of a description as a plan has it.
+/// Converts an SDP codec to a media plan's payload type.
 pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
     PayloadType {
         number: codec.payload_type,
@@ -340,7 +344,6 @@ pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
     }
 }
 
-/// What somebody hears who is on hold.
 fn music() -> Clip {
     let sounds = vec![Sound { name: "hold-music".to_owned(), samples: None }];
     Clip { id: u32::MAX - 1, sounds, repeats: true }
@@ -351,12 +354,13 @@ fn is_nowhere(ip: IpAddr) -> bool {
 }
 
 impl Call {
-    /// The RTP sequence number with which its streams begin at the node that has it from now on.
+    /// The initial RTP sequence number for the call's streams at its current owner.
     pub fn first_sequence(&self, now: Now) -> u16 {
         stream::first_sequence(self.id.0, now.cluster.since_ms(self.start), self.epoch.0)
     }
 
-    /// The plan for what the call is doing: the caller with the winner, or with the one whose early media it hears, or with the switch.
+    /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
+    /// early media, or to Tandem itself.
     pub(super) fn set_media(&mut self) {
         if let Some(plan) = self.plan_of_flow() {
             return self.put(Chore::SetMedia(plan));
@@ -382,7 +386,7 @@ impl Call {
             let both = [(one, other), (other, one)].map(|(from, to)| NodePlan::Transcoder { from, to });
             plan.nodes.extend(both);
         } else if callee.direction == LegDirection::In || self.caller.is_link() {
-            // Each has payload numbers of his own.
+            // Each leg has its own payload type numbers.
             self.say_payloads(&mut plan, callee);
         }
         if talks && self.caller.hold != callee.hold {
@@ -402,7 +406,7 @@ impl Call {
         self.put(Chore::SetMedia(plan));
     }
 
-    /// They have no codec in common: what one says is coded anew for the other.
+    /// Whether the caller and `callee` have no codec in common.
     fn are_unlike(&self, callee: &Leg) -> bool {
         let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
         if ours == theirs || ours.is_empty() || theirs.is_empty() {
@@ -415,7 +419,7 @@ impl Call {
         !sounds(&self.caller).any(|codec| theirs.contains(&codec))
     }
 
-    /// The switch stands between two who talk.
+    /// Whether the call is bridged through a transcoder.
     pub(super) fn is_transcoded(&self) -> bool {
         matches!(self.phase, Phase::Talking { .. })
             && self.winner().is_some_and(|winner| self.are_unlike(winner))
@@ -428,7 +432,7 @@ impl Call {
         }
     }
 
-    /// Notes the codec that an answer settled.
+    /// Stores the codec that an SDP answer selected, on both legs.
     pub(super) fn note_codec(&mut self) {
         let codec = match self.caller.stage {
             Stage::Invited { .. } if self.caller.media.remote.is_none() => None,

@@ -1,4 +1,4 @@
-//! How a call begins: what admission and routing decided becomes legs.
+//! Call setup: builds a call and its legs from the results of authentication and routing.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -26,88 +26,82 @@ use crate::routing::Target;
 use crate::routing::caller_id::{self, Identity};
 use crate::routing::trunks::Line;
 
-/// CSeq numbers of one ownership of a call.
+/// The number of CSeq values reserved for each call epoch.
 pub(super) const CSEQ_BLOCK: u32 = 65_536;
-/// Versions of the `o=` line of one ownership.
+/// The number of SDP `o=` versions reserved for each call epoch.
 pub(super) const VERSION_BLOCK: u64 = 1 << 20;
 
-/// What a call starts from.
+/// The parameters of a new call.
 #[derive(Debug, Clone)]
 pub struct Setup {
-    /// Drawn by the node.
+    /// Generated at random by the node.
     pub id: CallId,
-    /// Drawn by the node.
+    /// Generated at random by the node.
     pub interaction: InteractionId,
-    /// Whose.
     pub tenant: TenantId,
-    /// Its SIP domain.
+    /// The tenant's SIP domain.
     pub domain: String,
-    /// The owner.
+    /// The call's owner.
     pub node: NodeId,
-    /// Under which lease.
+    /// The epoch of the owner's lease.
     pub node_epoch: NodeEpoch,
-    /// Seen from the tenant.
+    /// The direction from the tenant's point of view.
     pub direction: CallDirection,
-    /// Who calls, as admission knows it.
+    /// The caller, as authentication identified it.
     pub from: Party,
-    /// Who is called.
     pub to: Party,
-    /// The INVITE.
     pub invite: Message,
-    /// Its server transaction.
+    /// The INVITE's server transaction.
     pub key: ServerKey,
-    /// How it came.
+    /// The flow on which the INVITE arrived.
     pub flow: Flow,
-    /// The trunk that brought it.
+    /// The trunk of an inbound call.
     pub line: Option<Arc<Line>>,
-    /// `host:port` that the caller knows.
+    /// Our `host:port` as the caller knows it.
     pub sent_by: String,
     /// The caller's leg.
     pub leg: LegId,
     /// Our RTP address towards the caller.
     pub media: SocketAddr,
-    /// Whom to ring.
+    /// The targets to dial.
     pub targets: Vec<SetupTarget>,
-    /// More ends of the media session, for [lines beside the sound](super::lines_beside).
+    /// Additional media ends for [extra streams](super::count_extra_streams) such as video.
     pub spare: Vec<(EndId, SocketAddr)>,
-    /// The callflow that it leads to instead.
+    /// The call flow that the call enters instead of dialling `targets`.
     pub place: Option<Place>,
-    /// Numbers that shape the call.
     pub settings: Settings,
     /// An emergency number was dialled.
     pub is_help: bool,
-    /// The rules by which calls move are in force: the log is given the INVITE.
+    /// The state machine version supports call moves, so the INVITE is replicated.
     pub keeps_invite: bool,
-    /// The switch makes the call itself: who answers is put through there.
+    /// Set when Tandem originates the call. The first leg to answer enters this call flow.
     pub summons: Option<Place>,
 }
 
-/// A call that still rang when its owner was lost.
+/// A call that was still ringing when its owner failed.
 #[derive(Debug, Clone)]
 pub struct Interrupted {
-    /// Its record, of the new ownership.
+    /// The call's replicated record, with the new epoch.
     pub call: tandem_state::Call,
-    /// Legs that the former owner rang, each with a way to its phone.
+    /// The legs that the previous owner dialled, each with a path to its phone.
     pub rang: Vec<(LegRecord, Way)>,
-    /// There is no way to the caller: the call ends, and what rings is told.
+    /// The caller is unreachable, so the call ends and the ringing legs are cancelled.
     pub is_caller_lost: bool,
 }
 
-/// A phone to ring, with what was drawn for it.
+/// A target to dial, with the leg ID and media end allocated for it.
 #[derive(Debug, Clone)]
 pub struct SetupTarget {
-    /// Its leg.
     pub leg: LegId,
-    /// Its end of the media session.
     pub end: EndId,
-    /// Our RTP address towards it.
+    /// Our RTP address towards the target.
     pub media: SocketAddr,
-    /// Where it is.
     pub target: Target,
 }
 
 impl SetupTarget {
-    /// For each target a leg, and the next end of the media session behind the caller's. What is left of those comes with them.
+    /// Allocates a leg ID and a media end for each target, numbered after the caller's end. Also returns the unused
+    /// ends.
     pub(crate) fn drawn(
         known: &Known<'_>,
         targets: Vec<Target>,
@@ -122,16 +116,17 @@ impl SetupTarget {
 }
 
 impl Call {
-    /// A call from an INVITE that was admitted and routed; its first outputs wait. An INVITE that can't make a
-    /// dialog, or to whose Contact nothing can be said, is refused with 400 by whoever asks.
+    /// Creates a call from an authenticated and routed INVITE, and queues its first outputs. Fails if the INVITE cannot
+    /// create a dialog or its Contact is unusable; the INVITE must then be rejected with 400.
     pub fn new(now: Now, setup: Setup) -> Result<Call, DialogError> {
         let mut call = Call::prepared(now, setup)?;
         call.enter(now);
         Ok(call)
     }
 
-    /// A call that still rang when its owner was lost: what rings is told to stop, and is rung anew from here, for its answer
-    /// would go to the lost node. The caller hears nothing of it. `setup` has the legs of the new ringing.
+    /// Takes over a call that was still ringing when its owner failed. The ringing legs are cancelled and dialled again
+    /// from this node, because their responses would go to the failed one. The caller notices nothing. `setup` holds
+    /// the new legs.
     pub fn dial_again(now: Now, setup: Setup, lost: Interrupted) -> Result<Call, DialogError> {
         let (flow, invite) = (setup.flow.clone(), setup.invite.clone());
         let mut call = Call::prepared(now, setup)?;
@@ -144,7 +139,7 @@ impl Call {
         }
         let left_ms = record.program.path.last().map_or(0, |step| match &step.kind {
             StepKind::Dial { ring_until, .. } => ring_until.since_ms(now.cluster),
-            // Its flow says how long each step rings.
+            // The call flow sets each step's ring timeout.
             StepKind::Named(_) => u64::MAX,
         });
         call.settings.ring_ms = call.settings.ring_ms.min(left_ms.max(RING_AGAIN_MIN_MS));
@@ -169,7 +164,7 @@ impl Call {
     fn prepared(now: Now, setup: Setup) -> Result<Call, DialogError> {
         let mut caller = caller_leg(&setup)?;
         if setup.summons.is_some() {
-            // Nobody's phone is busy with it.
+            // An originated call has no caller yet, so it makes no extension busy.
             caller.party.number.clear();
         }
         caller.session_by_request(now, &setup.invite);
@@ -200,7 +195,7 @@ impl Call {
                 ..attempt.clone()
             })
         });
-        // RFC 3261 section 13.3.1: the caller may say how long it wants to wait.
+        // The caller's `Expires` limits the ring time (RFC 3261 section 13.3.1).
         let wanted_ms = setup.invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000);
         let settings = Settings { ring_ms: setup.settings.ring_ms.min(wanted_ms), ..setup.settings };
         Ok(Call {
@@ -249,7 +244,7 @@ impl Call {
     }
 }
 
-/// What rang at a lost node rings on for so long at least.
+/// The minimum ring time after a takeover.
 const RING_AGAIN_MIN_MS: u64 = 10_000;
 
 fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
@@ -271,7 +266,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     if answerable && reachable { Ok(leg) } else { Err(DialogError::NoContact) }
 }
 
-/// The leg of a phone to ring; `shown` is the caller as it is told.
+/// Builds the leg for a target. `caller_identity` is the caller ID to present.
 pub(super) fn callee_leg(shown: &Identity, domain: &str, to: &Party, target: &SetupTarget) -> Leg {
     let called = format!("sip:{}@{domain}", to.number);
     let dialog = Dialog {
@@ -294,7 +289,8 @@ pub(super) fn callee_leg(shown: &Identity, domain: &str, to: &Party, target: &Se
 }
 
 impl Leg {
-    /// Its numbers are those of this ownership of its call: requests with others are taken for a former owner's, and are not sent.
+    /// Moves the CSeq and SDP version to the blocks of this call epoch. A request with a CSeq of another block counts
+    /// as a previous owner's and is not sent.
     pub(super) fn count_from(&mut self, epoch: CallEpoch) {
         self.dialog.local_cseq = u32::try_from(epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         self.media.version = epoch.0.saturating_mul(VERSION_BLOCK);
@@ -357,7 +353,7 @@ pub(super) fn leg(
     }
 }
 
-/// The session id of our `o=` lines is drawn from the leg's id: numeric, and below 2^63 as some phones want it.
+/// Derives the `o=` session ID from the leg ID. It is numeric and below 2^63, as some phones require.
 pub(super) fn leg_media(id: LegId, end: EndId, here: SocketAddr) -> LegMedia {
     let session_id = u64::try_from(id.0 & u128::from(u64::MAX >> 1)).unwrap_or(1);
     LegMedia {

@@ -1,5 +1,5 @@
-//! Lines beside the sound: pictures and text pass from phone to phone. Each has an end of its own in the media session, which the node
-//! opens before the call is told of what wants it.
+//! Streams besides the main audio, such as video and real-time text, which are relayed between phones. Each needs its
+//! own media end, which the node opens before the call handles the input that needs it.
 
 use std::net::SocketAddr;
 
@@ -16,10 +16,10 @@ use crate::call::signalling::messages;
 use crate::call::{Call, Chore, Input};
 use crate::machine::Now;
 
-/// Ends of the media session that nobody uses, each with our RTP address.
+/// Unused media ends, each with its local RTP address.
 pub(in crate::call) type Spare = Vec<(EndId, SocketAddr)>;
 
-/// One line of a leg beside its sound.
+/// A leg's `m=` line other than its main audio.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::call) struct Beside {
     pub(in crate::call) which: Which,
@@ -27,14 +27,14 @@ pub(in crate::call) struct Beside {
     pub(in crate::call) here: SocketAddr,
 }
 
-/// How many lines beside the sound can pass that this message describes.
+/// The number of relayable extra streams in this message's SDP.
 pub fn lines_beside(message: &Message) -> usize {
     messages::description(message).map_or(0, |said| beside(&said).len())
 }
 
-/// The same of a description.
+/// The relayable extra streams in an SDP.
 pub fn beside(said: &str) -> Vec<Which> {
-    // Nearly all have one line.
+    // Fast path: most sessions have one `m=` line.
     match said.matches("\nm=").count() {
         0 | 1 => Vec::new(),
         _ => Sdp::parse(said).map_or_else(|_| Vec::new(), |sdp| relay::lines_beside(&sdp)),
@@ -42,7 +42,8 @@ pub fn beside(said: &str) -> Vec<Which> {
 }
 
 impl Call {
-    /// Holds back what needs more ends of the media session than there are, and asks for them. Gives back what is to be taken now.
+    /// Defers an input that needs more media ends than are spare, and requests them. Returns the input if it can be
+    /// handled at once.
     pub(in crate::call) fn unless_short_of_ends(&mut self, input: Input) -> Option<Input> {
         let wanted = match &input {
             Input::Request { leg, message, .. }
@@ -73,7 +74,7 @@ impl Call {
         lines.iter().filter(|which| !leg.media.lines.iter().any(|line| line.which == **which)).count()
     }
 
-    /// They are there, or there are no more: lines without one are declined.
+    /// Resumes the deferred input. Streams that still have no media end are declined.
     pub(in crate::call) fn ends_opened(&mut self, now: Now, ends: Spare) {
         self.spare.extend(ends);
         if let Some(input) = self.held_back.take() {
@@ -81,7 +82,7 @@ impl Call {
         }
     }
 
-    /// What is described here is to pass by this leg.
+    /// Assigns a spare media end to each extra stream in this SDP that has none on leg `id`.
     pub(in crate::call) fn give_lines(&mut self, id: LegId, said: &str) {
         if self.spare.is_empty() {
             return;
@@ -95,7 +96,7 @@ impl Call {
         }
     }
 
-    /// Whoever hears the other one also sees and reads him.
+    /// Links the extra streams of the caller and `callee` in the media plan.
     pub(in crate::call) fn plan_lines(&self, plan: &mut MediaPlan, callee: &Leg) {
         for line in &self.caller.media.lines {
             let other = callee.media.lines.iter().find(|other| other.which == line.which);
@@ -116,7 +117,7 @@ impl Beside {
 }
 
 impl Leg {
-    /// `None` where its far end has declined the line.
+    /// Returns `None` if the peer has declined the stream.
     fn line_plan(&self, line: &Beside) -> Option<EndPlan> {
         let read = |text: &Option<std::sync::Arc<str>>| Sdp::parse(text.as_deref()?).ok();
         let theirs = read(&self.media.remote)?;

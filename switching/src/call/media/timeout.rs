@@ -1,5 +1,5 @@
-//! Phones that vanish: one that sends no sound is asked in its dialog whether it is there. A phone that is muted says so; if nothing is
-//! said, the call ends as of the last that was heard of it.
+//! Media timeout of one leg. A phone that sends no RTP gets an in-dialog OPTIONS ping. A muted phone responds;
+//! otherwise the call ends, backdated to the phone's last packet.
 
 use tandem_media::plan::EndId;
 use tandem_sip::message::Message;
@@ -10,20 +10,21 @@ use crate::call::Call;
 use crate::call::leg::Stage;
 use crate::machine::Now;
 
-/// An OPTIONS that waits for its answer.
+/// A pending OPTIONS ping.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::call) struct Question {
     cseq: u32,
-    /// By the steady clock.
+    /// On the monotonic clock.
     asked_ms: u64,
     last_heard_ms: u64,
 }
 
-/// A phone has 32 s to answer (RFC 3261, timer F). Who could not be asked is found out sooner, and that says nothing of the phone.
+/// The minimum wait that counts as a timeout. Timer F (RFC 3261) is 32 s; an earlier failure means that the request
+/// could not be sent, which says nothing about the phone.
 const PATIENCE_MS: u64 = 30_000;
 
 impl Call {
-    /// One side has been silent for so long. On hold it is meant to be.
+    /// Pings a leg that has sent no media for `since_ms`, unless the call is on hold, where silence is expected.
     pub(in crate::call) fn ask_if_there(&mut self, now: Now, end: EndId, since_ms: u64) {
         let is_asked = |id: LegId, call: &mut Call| call.leg(id).is_none_or(|leg| leg.question.is_some());
         let silent = std::iter::once(&self.caller).chain(&self.callees);
@@ -39,7 +40,7 @@ impl Call {
         self.leg(id).into_iter().for_each(|leg| leg.question = Some(question));
     }
 
-    /// Any answer is one, but for those that know no such dialog (RFC 3261 section 12.2.1.2).
+    /// Any final response shows that the phone is alive, except 408 and 481 (RFC 3261 section 12.2.1.2).
     pub(in crate::call) fn there_response(&mut self, now: Now, id: LegId, message: &Message) {
         let Some(status) = message.status().filter(|status| *status >= 200) else { return };
         let Some(question) = self.answered_question(id, message.cseq().number) else { return };
@@ -51,11 +52,10 @@ impl Call {
         }
     }
 
-    /// Nothing was said.
     pub(in crate::call) fn there_unanswered(&mut self, now: Now, id: LegId, cseq: u32) {
         let Some(question) = self.answered_question(id, cseq) else { return };
         let ago_ms = |then_ms: u64| now.steady_ms.saturating_sub(then_ms);
-        // Whoever closed his connection and is not heard has gone: a page that was closed, for one.
+        // A silent peer that has closed its connection is gone, for example a closed browser tab.
         let has_closed = self.leg(id).is_some_and(|leg| leg.flow.is_connection());
         if ago_ms(question.asked_ms) >= PATIENCE_MS
             || has_closed && ago_ms(question.last_heard_ms) >= PATIENCE_MS

@@ -1,8 +1,7 @@
-//! A browser at the far end of a leg (RFC 8827): it checks by which way it reaches us, and encrypts by the keys of a handshake. We wait for
-//! both.
+//! WebRTC legs (RFC 8827): ICE and DTLS-SRTP. The browser starts both the connectivity checks and the handshake.
 //!
-//! The keys stand in what the leg was told last, as those of SDES do, and so in the log: the next node goes on with them, and the browser
-//! needs no new handshake. By new names for its checks it finds that node.
+//! The SRTP keys are stored in the leg's local SDP, like SDES keys, and so are replicated. A successor continues with
+//! them without a new DTLS handshake; an ICE restart leads the browser to that node.
 
 use std::sync::Arc;
 
@@ -17,30 +16,29 @@ use tandem_state::{LegDirection, Transport};
 use crate::call::leg::Leg;
 use crate::call::{Call, Settings};
 
-/// Our side of that.
+/// Our ICE and DTLS state for a WebRTC leg.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::call) struct Browser {
     ice: Credentials,
-    /// Of our certificate, as descriptions have it.
+    /// The fingerprint of our certificate, in its SDP form.
     fingerprint: Arc<str>,
-    /// How both encrypt, and by which key the browser does, once that is agreed. By which we do is the leg's own.
+    /// The SRTP suite and the browser's key, after the handshake. Our key is `LegMedia::key`.
     agreed: Option<(Suite, MasterKey)>,
 }
 
-/// What a handshake came to.
+/// The result of a DTLS handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Handshake {
-    /// SHA-256 of the certificate that its party has.
+    /// The SHA-256 hash of the peer's certificate.
     pub certificate: [u8; 32],
-    /// By these keys both encrypt.
+    /// The SRTP keys for both directions.
     pub keys: Keys,
 }
 
-/// Their keys stand behind ours.
+/// The tag of the `a=crypto` line that stores the browser's key, after ours.
 const THEIRS: u32 = 2;
 
 impl Browser {
-    /// How both encrypt.
     pub(in crate::call) fn suite(&self) -> Suite {
         self.agreed.map(|(suite, _)| suite).unwrap_or_default()
     }
@@ -64,7 +62,7 @@ impl Browser {
             rtcp_mux: true,
             ice: Some(self.ice.clone()),
             srtp: keys,
-            // Nobody says in the clear what is to be encrypted.
+            // No media passes until the SRTP keys are known.
             may_send: plan.may_send && keys.is_some(),
             may_receive: plan.may_receive && keys.is_some(),
             ..plan
@@ -73,7 +71,7 @@ impl Browser {
 }
 
 impl Leg {
-    /// Whether a browser is there: it says so, or will, for who speaks SIP by a WebSocket is one (RFC 7118).
+    /// Whether the peer is a WebRTC client: its SDP has a fingerprint, or we are calling it over WebSocket (RFC 7118).
     fn has_browser(&self) -> bool {
         let said = self.media.remote.as_deref();
         let is_called = self.direction == LegDirection::Out && said.is_none();
@@ -81,7 +79,7 @@ impl Leg {
         said.is_some_and(|said| said.contains("\na=fingerprint:")) || (is_called && by_web)
     }
 
-    /// Names for the checks of a browser that were never used before.
+    /// Generates fresh ICE credentials if the peer is a WebRTC client.
     pub(in crate::call) fn meet_browser(&mut self, settings: &Settings) {
         self.name_checks(settings, "");
     }
@@ -95,7 +93,7 @@ impl Leg {
         self.media.browser = self.has_browser().then(browser).map(Box::new);
     }
 
-    /// The same where another node has talked to it: what they agreed on goes on.
+    /// Like `init_webrtc`, after a takeover: keeps the SRTP keys of the earlier handshake.
     pub(in crate::call) fn meet_browser_again(&mut self, settings: &Settings) {
         self.meet_browser(settings);
         let said = self.media.local.as_deref().and_then(|said| Sdp::parse(said).ok());
@@ -107,7 +105,7 @@ impl Leg {
         }
     }
 
-    /// It begins its checks anew, and wants new names for that (RFC 8839 section 4.4.1.1.1).
+    /// Generates new ICE credentials if the offer is an ICE restart (RFC 8839 section 4.4.1.1.1).
     pub(in crate::call) fn heeds_restart(&mut self, offer: Option<&str>, settings: &Settings) {
         let ufrag = |said: &str| Some(Sdp::parse(said).ok()?.audio()?.ice_ufrag()?.to_owned());
         let known = self.media.browser.as_ref().and(self.media.remote.as_deref()).and_then(ufrag);
@@ -120,7 +118,7 @@ impl Leg {
         self.media.browser.iter_mut().for_each(|browser| browser.agreed = agreed);
     }
 
-    /// Says how the sound of a line is secured, whoever is there.
+    /// Adds the SDES or WebRTC security attributes to an `m=` line.
     pub(in crate::call) fn secure(&self, line: &mut Media) {
         line.set_crypto(self.own_crypto());
         let Some(browser) = &self.media.browser else { return };
@@ -133,12 +131,12 @@ impl Leg {
         line.attributes.extend(theirs.map(|theirs| Attribute::new("crypto", theirs.to_string())));
     }
 
-    /// What media workers need to know of a browser.
+    /// Extends `plan` with ICE and DTLS-SRTP if this is a WebRTC leg.
     pub(in crate::call) fn browser_plan(&self, plan: &EndPlan) -> Option<EndPlan> {
         Some(self.media.browser.as_ref()?.plan(plan.clone(), self.media.key))
     }
 
-    /// Takes the keys of a handshake, if its party is the one that signalling named.
+    /// Accepts the keys of a handshake if the certificate matches the fingerprint in the peer's SDP.
     fn takes_keys(&mut self, Handshake { certificate, keys }: Handshake) -> bool {
         let theirs = self.media.remote.as_deref().and_then(|said| Sdp::parse(said).ok());
         let is_his =
@@ -146,7 +144,7 @@ impl Leg {
         let Some(browser) = self.media.browser.as_mut().filter(|_| is_his) else { return false };
         browser.agreed = Some((keys.suite, keys.theirs));
         self.media.key = Some(keys.ours);
-        // Whoever takes the call over finds them there.
+        // Store the keys in the local SDP, where a successor finds them.
         let said = self.media.local.as_deref().and_then(|said| Sdp::parse(said).ok());
         if let Some(mut said) = said {
             said.media.iter_mut().filter(|line| line.is_browsers()).for_each(|line| self.secure(line));
@@ -157,7 +155,7 @@ impl Leg {
 }
 
 impl Call {
-    /// A browser and we have agreed on keys.
+    /// Applies and replicates the SRTP keys of a DTLS handshake.
     pub(in crate::call) fn agreed_on_keys(&mut self, end: EndId, handshake: Handshake) {
         let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
         let leg = legs.find(|leg| leg.media.end == end);

@@ -1,5 +1,5 @@
-//! INVITEs that were given up for another way, because nothing was heard of them. What still comes of one is told to stop (RFC 3261 sections
-//! 9.1 and 13.2.2.4): else a phone rings on, or a carrier charges for a talk that nobody has.
+//! INVITEs that were abandoned for another target after a timeout. A late response gets CANCEL, or ACK and BYE (RFC
+//! 3261 sections 9.1 and 13.2.2.4). Otherwise a phone would keep ringing, or a carrier would bill for an orphaned call.
 
 use tandem_sip::message::Message;
 use tandem_state::{Cause, Flow, LegId};
@@ -7,7 +7,6 @@ use tandem_state::{Cause, Flow, LegId};
 use crate::call::leg::{Leg, Stage};
 use crate::call::{Call, Chore, Output};
 
-/// One of them.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct GivenUp {
     invite: Message,
@@ -18,7 +17,7 @@ pub(in crate::call) struct GivenUp {
 }
 
 impl Leg {
-    /// Turns from the way by which it was rung; gives the CANCEL where one may go already.
+    /// Abandons the current INVITE. Returns its CANCEL if a provisional response has arrived.
     pub(in crate::call) fn give_up_way(&mut self) -> Option<(Message, Flow)> {
         let Stage::Inviting { invite, provisional, .. } = &self.stage else { return None };
         let cancel = if *provisional { super::messages::cancel(invite, Cause::Cancelled) } else { None };
@@ -28,14 +27,14 @@ impl Leg {
         cancel.map(|cancel| (cancel, flow))
     }
 
-    /// Which of them this is about.
+    /// The index of the abandoned INVITE with this CSeq.
     fn given_up(&self, cseq: u32) -> Option<usize> {
         self.given_up.iter().position(|one| one.invite.cseq().number == cseq)
     }
 }
 
 impl Call {
-    /// Whether a response is about an INVITE that was given up; then its sender is told.
+    /// Handles a response to an abandoned INVITE. Returns false if it belongs to another request.
     pub(in crate::call) fn is_of_given_up(&mut self, id: LegId, message: &Message) -> bool {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg(id) else { return false };

@@ -1,4 +1,4 @@
-//! The answer: the winner's ACK, the checkpoint, the caller's 200 and its repeats.
+//! Answering a call: the winning leg's ACK, the answer's checkpoint, and the caller's 200 with its retransmissions.
 
 use std::sync::Arc;
 
@@ -11,11 +11,11 @@ use crate::call::{Call, Chore, Creation, Output, Phase, Proposal, Telling};
 use crate::machine::Now;
 use crate::refusal;
 
-/// An answer that is younger may never have been heard: its 200 is repeated for 32 s.
+/// The caller may not have received an answer that is younger than this: its 200 is retransmitted for 32 s.
 const UNSETTLED_MS: u64 = 40_000;
 
 impl Call {
-    /// A 2xx to the first INVITE of a callee's leg.
+    /// Handles a 2xx to the initial INVITE of a callee leg.
     pub(in crate::call) fn answered(&mut self, now: Now, id: LegId, message: &Message) {
         let Some(leg) = self.leg(id) else { return };
         match leg.stage {
@@ -34,7 +34,7 @@ impl Call {
         leg.confirm(message);
         leg.session_by_answer(now, message);
         leg.answered = Some(now.cluster);
-        // The first description is the answer, and may stand in a 183 alone (RFC 3261 section 13.2.1).
+        // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
         let description = super::messages::description(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = description;
         leg.ack_due = Some(leg.first_cseq());
@@ -47,7 +47,7 @@ impl Call {
         }
     }
 
-    /// This phone takes the call.
+    /// Makes this leg the winner, releases the other callees and proposes the answer.
     pub(in crate::call) fn won(&mut self, now: Now, id: LegId) {
         if self.running.is_some() {
             self.take_from_flow(now, id);
@@ -86,13 +86,13 @@ impl Call {
         self.help_is_there(now);
     }
 
-    /// The checkpoint of the answer; the caller's 200 goes out after it.
+    /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.
     pub(in crate::call) fn propose_answer(&mut self) {
         self.propose_checkpoint(Proposal::Answer, self.change(Some(CallNote::Answered)));
     }
 
-    /// The answer is recorded: both hear of it. A phone that was acknowledged before would stay in a dialog that nobody knows, if
-    /// the answer never came into the log.
+    /// Sends the callee's ACK and the caller's 200 once the answer is committed. A callee that got its ACK earlier
+    /// would be left in an orphaned dialog if the commit never happened.
     pub(in crate::call) fn answer_recorded(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         let winner = match self.phase {
             Phase::Answering { winner } => Some(winner),
@@ -135,7 +135,7 @@ impl Call {
         self.turns_if_due(now);
     }
 
-    /// A phone that answered although it was told to stop: it is thanked and left (RFC 3261 section 13.2.2.4).
+    /// Sends ACK and BYE to a phone that answered after it was cancelled (RFC 3261 section 13.2.2.4).
     fn refuse_late_answer(&mut self, now: Now, id: LegId, cause: Cause, message: &Message) {
         if let Some(leg) = self.leg(id) {
             leg.confirm(message);
@@ -147,8 +147,8 @@ impl Call {
         self.over_when_done();
     }
 
-    /// A 2xx that nobody waits for (any more): our ACK was lost, or there was none. One whose ACK waits for the other
-    /// side's answer goes on waiting.
+    /// Acknowledges a 2xx whose ACK was lost or never sent. Does nothing while the ACK waits for the other leg's SDP
+    /// answer.
     pub(in crate::call) fn repeat_ack(&mut self, id: LegId, message: &Message) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg(id) else { return };
@@ -162,14 +162,14 @@ impl Call {
         self.put(Chore::Send { message, flow });
     }
 
-    /// Who was asked whether he takes the call has his ACK already.
+    /// Sends the ACK unless it was already sent, as it is for answer confirmation.
     pub(in crate::call) fn acknowledge_if_due(&mut self, id: LegId) {
         if self.leg(id).is_some_and(|leg| leg.ack_due.is_some()) {
             self.acknowledge(id, None);
         }
     }
 
-    /// Sends the ACK to a 2xx of the leg's last INVITE.
+    /// Sends the ACK for the 2xx to the leg's last INVITE.
     pub(in crate::call) fn acknowledge(&mut self, id: LegId, description: Option<&str>) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg(id) else { return };
@@ -180,7 +180,7 @@ impl Call {
         self.put(Chore::Send { message, flow });
     }
 
-    /// The ACK to a 2xx of ours; with a delayed offer it carries the answer that the other side waits for.
+    /// Handles the ACK for our 2xx. With a delayed offer it carries the SDP answer that the other leg is waiting for.
     pub(in crate::call) fn acknowledged(&mut self, now: Now, id: LegId, message: &Message) {
         let peer = self.peer_of(id);
         let Some(leg) = self.leg(id).filter(|leg| leg.holds(message)) else { return };
@@ -198,7 +198,8 @@ impl Call {
             return self.greeted(now, super::messages::description(message));
         }
         if matches!(self.phase, Phase::Answering { .. }) {
-            // Somebody took the caller while his 200 was on its way: he answers no offer of theirs.
+            // Another party picked up the caller while our 200 was in flight, so this ACK answers no offer of that
+            // party.
             return;
         }
         let Some(peer) = peer else { return };
@@ -208,8 +209,8 @@ impl Call {
         self.answer_held_offer(now, id, peer, super::messages::description(message));
     }
 
-    /// What `id` says to the offer in the 2xx of `peer`, whose ACK waited for it. The log learns of it: who takes the call over
-    /// has to know what both agreed on.
+    /// Relays the SDP answer of `id` in the deferred ACK to `peer`, whose 2xx carried the offer. The result is
+    /// replicated, because a successor needs both SDPs.
     pub(in crate::call) fn answer_held_offer(
         &mut self,
         now: Now,
@@ -231,7 +232,7 @@ impl Call {
         self.checkpoint(note);
     }
 
-    /// Repeats each 2xx that is due; one that was never acknowledged ends the call (section 13.3.1.4).
+    /// Retransmits each 2xx that is due. One that never gets its ACK ends the call (section 13.3.1.4).
     pub(in crate::call) fn repeat_unacknowledged(&mut self, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
@@ -264,7 +265,8 @@ impl Call {
         self.finish(now, Cause::Unreachable);
     }
 
-    /// It rang at a node that was lost: a caller who sends no ACK may have given up there.
+    /// Whether the call was taken over and answered recently. A caller that sends no ACK may then have cancelled at the
+    /// failed node.
     fn may_have_given_up(&self, now: Now) -> bool {
         let is_young = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
         self.has_moved() && self.attempt.answer.is_some_and(is_young)
@@ -274,7 +276,7 @@ impl Call {
         self.attempt.charge.is_some() || self.inbound.is_some()
     }
 
-    /// Where money is at stake, his sound tells whether he had.
+    /// Undoes the answer of a charged call if the caller may have cancelled and sent no RTP.
     pub(in crate::call) fn forget_unheard_answer(&mut self, now: Now, quality: Quality) {
         let is_unreached = self.attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Unreachable);
         if is_unreached && self.is_charged() && quality.caller_packets == 0 && self.may_have_given_up(now) {

@@ -1,4 +1,4 @@
-//! What a carrier says of a call in the name of the network: nobody else is asked, and the caller hears it as it was said.
+//! Definitive rejections from a carrier. No other route is tried, and the response is relayed to the caller unchanged.
 
 use tandem_sip::build::ResponseBuilder;
 use tandem_sip::header::Header;
@@ -7,7 +7,8 @@ use tandem_state::{Cause, LegId};
 
 use crate::refusal;
 
-/// Such as 603 "Network Blocked", with its `Reason` (RFC 3326), 608 (RFC 8688), or 484, after which a phone waits for more digits.
+/// A response such as 603 "Network Blocked" with its `Reason` (RFC 3326), 608 (RFC 8688), or 484, after which a phone
+/// waits for more digits.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Verdict {
     status: u16,
@@ -16,7 +17,7 @@ pub(in crate::call) struct Verdict {
 }
 
 impl Verdict {
-    /// `None`: it is an answer like others.
+    /// Returns `None` for an ordinary failure response.
     pub(in crate::call) fn of(message: &Message) -> Option<Verdict> {
         let status =
             message.status().filter(|status| matches!(status, 410 | 484 | 600 | 603 | 604 | 607 | 608))?;
@@ -28,7 +29,7 @@ impl Verdict {
         refusal::cause_of_status(self.status)
     }
 
-    /// The same for the caller.
+    /// Builds the same response for the caller's INVITE.
     pub(in crate::call) fn passed_on(&self, invite: &Message, leg: LegId, product: &str) -> Option<Message> {
         ResponseBuilder::with_reason(invite, self.status, &self.phrase, &leg.to_string())
             .maybe(Header::Reason, self.reason.as_deref())

@@ -1,4 +1,4 @@
-//! Towards a carrier the switch proves itself as a phone does (RFC 3261 section 22).
+//! Digest authentication towards a carrier, with Tandem as the UAC (RFC 3261 section 22).
 
 use tandem_sip::digest::{Algorithm, ClientAnswer, ServerChallenge, ha1_md5, ha1_sha256};
 use tandem_sip::header::Header;
@@ -7,19 +7,19 @@ use tandem_sip::method::Method;
 
 use crate::call::leg::Leg;
 
-/// What a carrier asked last. Each later request of the leg answers it too, so that it is not asked anew each time.
+/// The carrier's latest challenge. Later requests on the leg reuse it, which avoids a new challenge for each.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Challenge {
     value: String,
     by_proxy: bool,
     uses: u32,
-    /// The nonce before was too old.
+    /// This challenge replaced one whose nonce was stale.
     is_renewed: bool,
 }
 
 impl Leg {
-    /// Whether a refusal is a challenge that the same request can answer when it is made again. A proof that was refused at the first
-    /// use of its nonce was wrong.
+    /// Stores the challenge of a 401 or 407, and returns whether to retry the request with credentials. Credentials
+    /// that were rejected at the first use of a nonce are wrong, unless the nonce was stale.
     pub(in crate::call) fn takes_challenge(&mut self, message: &Message) -> bool {
         let by_proxy = match message.status() {
             Some(401) => false,
@@ -41,7 +41,7 @@ impl Leg {
         true
     }
 
-    /// The proof that a request of ours carries, once the far end has asked for one.
+    /// The `Authorization` or `Proxy-Authorization` header for a request, once the peer has sent a challenge.
     pub(in crate::call) fn proof(&mut self, method: &Method) -> Option<(Header<'static>, String)> {
         let known = self.challenge.as_mut()?;
         let auth = self.line.as_ref()?.auth.as_ref()?;
@@ -52,7 +52,7 @@ impl Leg {
             Algorithm::Sha256 => ha1_sha256,
         };
         let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
-        // The leg's id is chance, and the far end's alone to know.
+        // The leg ID is random, and only the peer knows it.
         let cnonce = format!("{:016x}", self.id.0 & u128::from(u64::MAX));
         let client = ClientAnswer { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc: known.uses };
         let header = if known.by_proxy { Header::ProxyAuthorization } else { Header::Authorization };

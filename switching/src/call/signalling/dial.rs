@@ -1,4 +1,5 @@
-//! The step `dial`: rings all targets at once; the first answer wins.
+//! The `dial` step: rings all targets in parallel, and the first answer wins. Also handles early media and failover to
+//! other flows and trunks.
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -13,19 +14,20 @@ use crate::machine::Now;
 use crate::refusal;
 use crate::routing::on_net::HOPS_MAX;
 
-/// The flow that the request was to take is gone (RFC 5626 section 11.5).
+/// 430 Flow Failed (RFC 5626 section 11.5).
 const FLOW_FAILED: u16 = 430;
 
-/// So long a phone is rung that says nothing, not even that it tries: four INVITEs over UDP.
+/// The timeout for any response to an INVITE, even 100 Trying. It allows four transmissions over UDP.
 pub(in crate::call) const SILENT_MS: u64 = 5_000;
-/// So long a carrier may try that says no more than that, where there is another one. Calls to far mobiles take a dozen seconds.
+/// The timeout for a carrier that has sent only 100 Trying, if another route exists. Post-dial delay to distant mobile
+/// networks is about 12 s.
 const TRYING_MS: u64 = 20_000;
-/// How long a target rings before the log is told.
+/// How long a target rings before that is replicated.
 const RINGING_NOTE_MS: u64 = 250;
 
 impl Call {
-    /// Enters the step: the call is made known to the log, and beside that every target is sent its INVITE, which
-    /// carries `Expires`, so that one that nobody remembers stops by itself.
+    /// Starts the step: proposes the call's creation and, in parallel, sends each target its INVITE. The INVITE carries
+    /// `Expires`, so an orphaned one stops ringing by itself.
     pub(in crate::call) fn enter_dial(&mut self, now: Now) {
         let said = self.outputs.len();
         self.put(Output::Listen(self.caller.id));
@@ -37,7 +39,7 @@ impl Call {
         }
         let (what, command) = match self.create {
             Creation::Pending | Creation::Missing => (Proposal::Create, self.create_command()),
-            // Another node made it known. An answer waits for this, which would undo it.
+            // A previous owner created the record. An answer waits for this checkpoint, which would otherwise undo it.
             Creation::Created => {
                 let (call, epoch) = (self.id, self.epoch);
                 self.telling = Telling::Once;
@@ -53,7 +55,7 @@ impl Call {
         }
     }
 
-    /// False when there is nothing to say to that phone.
+    /// Sends the INVITE to the callee at `index`. Returns false if no INVITE can be built for it.
     pub(in crate::call) fn ring(&mut self, now: Now, index: usize) -> bool {
         let offer = self.caller.offer_for_others();
         let expires_s = u32::try_from(self.settings.ring_ms.div_ceil(1_000)).unwrap_or(u32::MAX);
@@ -95,8 +97,8 @@ impl Call {
         true
     }
 
-    /// The phone behind a flow that failed is rung by its next one; false when there is none, or the ringing is over. Only
-    /// one flow of a phone rings at a time.
+    /// Dials the leg's next flow or outbound route after a failure. Returns false if there is none or dialling has
+    /// ended. Only one flow of a phone rings at a time.
     pub(in crate::call) fn ring_by_next_flow(&mut self, now: Now, id: LegId) -> bool {
         let dialling = matches!(self.phase, Phase::Dialling { .. });
         let Some(index) = self.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt()) else {
@@ -113,7 +115,7 @@ impl Call {
         false
     }
 
-    /// Nothing that a phone says comes back by the way by which it was rung: it stops, and is rung by another one.
+    /// Cancels the INVITE and redials by another path, because responses cannot return on the lost flow.
     pub(in crate::call) fn rung_by_lost_flow(&mut self, now: Now, id: LegId, ways: Vec<Way>) {
         let Some(index) = self.callees.iter().position(|leg| leg.id == id) else { return };
         let Some(way) = ways.into_iter().next() else {
@@ -123,7 +125,7 @@ impl Call {
             return;
         };
         let Some(leg) = self.callees.get_mut(index) else { return };
-        // What it said to that may have been lost with the node.
+        // Send CANCEL in any case: a provisional response may have been lost with the node.
         let cancel = match &leg.stage {
             Stage::Inviting { invite, .. } => super::messages::cancel(invite, Cause::Cancelled),
             _ => None,
@@ -136,7 +138,7 @@ impl Call {
         self.ring(now, index);
     }
 
-    /// The CDR names the trunk that was tried last, which has to have a channel for the call.
+    /// Records the trunk that was tried last for the CDR, and requests a channel on it if it has a limit.
     fn note_trunk(&mut self, id: LegId) {
         let Some(leg) = self.leg(id) else { return };
         let Some((trunk, is_counted)) = leg.line.as_ref().map(|line| (line.trunk.clone(), leg.is_counted))
@@ -151,7 +153,7 @@ impl Call {
         }
     }
 
-    /// The attempt that a leg to a carrier is for.
+    /// The attempt that a trunk leg belongs to.
     fn attempt_outside(&mut self, id: LegId) -> Option<&mut Attempt> {
         let leg = self.leg(id).filter(|leg| leg.line.is_some())?;
         let number = leg.party.number.clone();
@@ -159,7 +161,7 @@ impl Call {
         Some(self.tries.iter_mut().find(is_it).unwrap_or(&mut self.attempt))
     }
 
-    /// What a carrier says of the callee shows that it took the call.
+    /// Records the post-dial delay. A response about the callee shows that the carrier accepted the call.
     fn taken_by_carrier(&mut self, now: Now, id: LegId) {
         let asked_ms = self.leg(id).map_or(0, |leg| leg.asked_ms);
         let waited = u32::try_from(now.steady_ms.saturating_sub(asked_ms)).unwrap_or(u32::MAX);
@@ -168,21 +170,21 @@ impl Call {
         }
     }
 
-    /// 408: it said nothing.
+    /// Records a carrier's failure status. 408 stands for no response.
     fn refused_by_carrier(&mut self, id: LegId, status: u16) {
         if let Some(carried) = self.attempt_outside(id).and_then(Attempt::carrier) {
             carried.refused = Some(status);
         }
     }
 
-    /// A carrier that wants a proof is asked again with one.
+    /// Resends the INVITE with credentials after a carrier's challenge.
     fn ring_with_proof(&mut self, now: Now, id: LegId, message: &Message) -> bool {
         let index = self.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
         let Some(index) = index else { return false };
         self.callees.get_mut(index).is_some_and(|leg| leg.takes_challenge(message)) && self.ring(now, index)
     }
 
-    /// Who has no codec of the caller's is offered those of the switch, which stands between them then.
+    /// If the parties share no codec, sends a new INVITE with Tandem's own codecs, and Tandem transcodes.
     fn ring_with_our_codecs(&mut self, now: Now, id: LegId) -> bool {
         let can_speak = self.can_code_for_caller();
         let is_new = |leg: &crate::call::Leg| leg.id == id && leg.is_open_attempt() && !leg.is_offered_ours;
@@ -191,7 +193,7 @@ impl Call {
         self.ring(now, index)
     }
 
-    /// The switch could stand between the caller and somebody else.
+    /// Whether Tandem supports one of the caller's codecs.
     fn can_code_for_caller(&self) -> bool {
         match self.caller.stage {
             Stage::Invited { .. } => {
@@ -201,15 +203,15 @@ impl Call {
         }
     }
 
-    /// A carrier that wants longer sessions is asked again for one.
+    /// Resends the INVITE with a longer session interval after a 422 (RFC 4028).
     fn ring_for_longer(&mut self, now: Now, id: LegId, message: &Message) -> bool {
         let index = self.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
         let Some(index) = index else { return false };
         self.callees.get_mut(index).is_some_and(|leg| leg.takes_longer(message)) && self.ring(now, index)
     }
 
-    /// Phones that say nothing at all are not there, and nobody waits for them as long as their transactions do. What comes of one later
-    /// is cancelled.
+    /// Gives up on targets that have missed their response deadline, without waiting for the transaction timeout. A
+    /// late response is cancelled.
     pub(in crate::call) fn give_up_silent(&mut self, now: Now) {
         let is_due = |leg: &&crate::call::Leg| leg.is_unheard() && leg.silent_until_ms <= now.steady_ms;
         let silent: Vec<LegId> = self.callees.iter().filter(is_due).map(|leg| leg.id).collect();
@@ -229,7 +231,7 @@ impl Call {
         }
     }
 
-    /// What the log says to the call's record.
+    /// Handles the outcome of the proposal that creates the call's record.
     pub(in crate::call) fn created(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         if self.create != Creation::Pending {
             return;
@@ -265,7 +267,7 @@ impl Call {
         self.propose_end_when_ready();
     }
 
-    /// Tells the log that a target rings, when it is time and the call is there.
+    /// Proposes the ringing state once the delay has passed and the call's record exists.
     pub(in crate::call) fn note_ringing(&mut self, now: Now) {
         let created = self.create == Creation::Created;
         let Phase::Dialling { ringing, .. } = &mut self.phase else { return };
@@ -274,12 +276,12 @@ impl Call {
             && now.steady_ms >= note_ms
         {
             *ringing = Ringing::Noted;
-            // It may come after the answer's checkpoint, of which it must undo nothing.
+            // This may be committed after the answer's checkpoint, so it must not undo any of it.
             self.propose_checkpoint(Proposal::Note, self.ringing_change());
         }
     }
 
-    /// A response to the first INVITE of a callee's leg.
+    /// Handles a response to the initial INVITE of a callee leg.
     pub(in crate::call) fn dial_response(&mut self, now: Now, id: LegId, message: Message) {
         let status = message.status().unwrap_or(500);
         if status > 100 && !refusal::another_carrier_may(status) {
@@ -292,9 +294,9 @@ impl Call {
             401 | 407 if self.ring_with_proof(now, id, &message) => {}
             422 if self.ring_for_longer(now, id, &message) => {}
             415 | 488 | 606 if self.ring_with_our_codecs(now, id) => {}
-            // Whatever one carrier says, another one may help.
+            // An emergency call tries the next route after any failure.
             300..=699 if self.is_help && self.ring_by_next_flow(now, id) => {}
-            // Who rang until his carrier gave up was called.
+            // A 408 from a carrier after ringing means no answer, not a route failure.
             408 if self.leg(id).is_some_and(|leg| leg.rings && leg.line.is_some()) => {
                 self.target_failed(now, id, Cause::NoAnswer);
             }
@@ -310,7 +312,7 @@ impl Call {
                     self.target_failed(now, id, refusal::cause_of_status(status));
                 }
             }
-            // A phone that can't take one dialog for another.
+            // The phone does not support `Replaces`.
             300..=699 if self.is_in_place(id) && self.ring_by_next_flow(now, id) => {}
             300..=399 if self.is_redirected(now, id, &message) => {}
             status => {
@@ -329,7 +331,7 @@ impl Call {
         self.leg(id).is_some_and(|leg| leg.line.is_some())
     }
 
-    /// What RFC 3263 (section 4.3) calls a failure of a server: silence, or 503.
+    /// Marks a carrier's address as failed after a timeout or a 503 (RFC 3263 section 4.3).
     fn avoid(&mut self, id: LegId) {
         let address =
             self.leg(id).filter(|leg| leg.line.is_some() && !leg.is_link()).map(|leg| leg.flow.remote);
@@ -361,7 +363,8 @@ impl Call {
         self.tell_caller(now, status, description);
     }
 
-    /// The first target that sends a description before its answer is heard by the caller.
+    /// Relays early media from the first target that sends SDP in a provisional response. Returns the SDP for the
+    /// caller.
     fn early_media(&mut self, id: LegId, message: &Message) -> Option<std::sync::Arc<str>> {
         let offered = self.caller.media.remote.is_some() && self.caller.stage != Stage::Confirmed;
         let description = super::messages::description(message)?;
@@ -383,8 +386,8 @@ impl Call {
         local
     }
 
-    /// Whether the caller goes on with the codec that he was told of somebody else before this one: many phones listen to the first answer
-    /// alone. The switch stands between the two then.
+    /// Whether the caller keeps the codec of an earlier target's SDP answer, in which case Tandem transcodes. Many
+    /// phones honour only the first answer.
     pub(in crate::call) fn keeps_what_was_told(&mut self, id: LegId) -> bool {
         let told = self.caller.media.local.as_ref().and_then(|_| self.caller.agreed_codec());
         let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return false };
@@ -395,7 +398,7 @@ impl Call {
         keeps
     }
 
-    /// A target is out; when it was the last, the cause that weighs most speaks for the call.
+    /// Handles a target's failure. After the last one, the most significant cause ends the step.
     pub(in crate::call) fn target_failed(&mut self, now: Now, id: LegId, cause: Cause) {
         let Some(leg) = self.leg(id) else { return };
         if !matches!(leg.stage, Stage::Inviting { .. } | Stage::Cancelling { .. }) {
@@ -417,8 +420,8 @@ impl Call {
         }
     }
 
-    /// A 6xx speaks for the user and not for the phone (RFC 3261 section 16.7 step 5): his other phones stop. Who else rings is
-    /// somebody else.
+    /// A 6xx applies to the user, not to one phone (RFC 3261 section 16.7 step 5), so it cancels the user's other
+    /// phones. Other users keep ringing.
     fn refused_for_all(&mut self, now: Now, id: LegId, cause: Cause) {
         let dialling = matches!(self.phase, Phase::Dialling { .. });
         if !dialling || !self.leg(id).is_some_and(|leg| leg.is_open_attempt()) {
@@ -441,10 +444,10 @@ impl Call {
         }
     }
 
-    /// No final response to a request of ours.
+    /// Handles a request of ours that got no final response.
     pub(in crate::call) fn unanswered(&mut self, now: Now, id: LegId, method: &Method, cseq: u32) {
         let Some(leg) = self.leg(id) else { return };
-        // What became of an INVITE by a flow that was given up says nothing about the present one.
+        // The timeout of an abandoned INVITE says nothing about the current one.
         let former = *method == Method::Invite && cseq != leg.first_cseq();
         let first = !former && matches!(leg.stage, Stage::Inviting { .. } | Stage::Cancelling { .. });
         if first && *method == Method::Invite {
@@ -463,12 +466,11 @@ impl Call {
         }
     }
 
-    /// The targets rang to the end.
     pub(in crate::call) fn rang_out(&mut self, now: Now) {
         self.dial_over(now, Cause::NoAnswer);
     }
 
-    /// The caller gave up; a winner that the caller never heard of is left too.
+    /// Handles the caller's CANCEL. Also releases a callee that has answered, if the caller has no 200 yet.
     pub(in crate::call) fn cancelled(&mut self, now: Now) {
         if !matches!(self.caller.stage, Stage::Invited { .. }) {
             return;
@@ -476,7 +478,8 @@ impl Call {
         self.finish(now, Cause::Cancelled);
     }
 
-    /// The caller can't be told any more, and knows it. With its node's loss its connection went too.
+    /// Ends an unanswered call whose caller has lost its connection. After a takeover, the connection was lost with the
+    /// node.
     pub(in crate::call) fn caller_gone(&mut self, now: Now) {
         if !matches!(self.caller.stage, Stage::Invited { .. }) {
             return;
@@ -484,7 +487,7 @@ impl Call {
         self.finish(now, if self.has_moved() { Cause::NodeLost } else { Cause::Cancelled });
     }
 
-    /// Leaves the step: everyone stops ringing but the one who answered. Who put the caller through hears of that otherwise.
+    /// Releases all callees except the winner and a transferor, which the transfer releases.
     pub(in crate::call) fn leave_dial(&mut self, now: Now, winner: Option<LegId>, cause: Cause) {
         let ids: Vec<LegId> = self.callees.iter().map(|leg| leg.id).collect();
         for id in ids.into_iter().filter(|id| Some(*id) != winner) {
@@ -494,7 +497,7 @@ impl Call {
         }
     }
 
-    /// A response by its request.
+    /// Dispatches a response by the request that it belongs to.
     pub(in crate::call) fn response(&mut self, now: Now, id: LegId, message: Message) {
         let Some(leg) = self.leg(id) else { return };
         let cseq = message.cseq().number;

@@ -1,4 +1,4 @@
-//! What passes between a call and the endpoint: each leg is a dialog to it.
+//! The adapter between a call and the SIP endpoint, which sees each leg as a dialog.
 
 use tandem_state::{LegId, NodeEpoch};
 
@@ -26,12 +26,13 @@ impl OwnsDialogs for Call {
 }
 
 impl Call {
-    /// All its legs, as the endpoint knows them.
+    /// The dialog IDs of all legs.
     pub fn dialogs(&self) -> impl Iterator<Item = DialogId> + '_ {
         self.leg_ids().map(DialogId::from)
     }
 
-    /// What an output asks of the endpoint, at a node that has the call `under` a lease; or else what it asks of the node.
+    /// Converts an output to endpoint inputs for the lease epoch `under`. Returns `Err` with the effect if the output
+    /// is for the node instead.
     pub fn sort(&self, under: NodeEpoch, output: Output) -> Result<Vec<endpoint::Input>, Chore> {
         use endpoint::Input;
         Ok(match output {
@@ -48,7 +49,7 @@ impl Call {
                 let (dialogs, requests) = (self.dialogs().collect(), Vec::new());
                 vec![Input::Abandon(endpoint::Abandoned { dialogs, requests })]
             }
-            // A node listens for all legs of a call from its start to its end.
+            // The node routes all legs of a call to it for the call's whole life.
             Output::Listen(_) => Vec::new(),
             Output::Do(chore) => return Err(chore),
         })

@@ -1,16 +1,16 @@
-//! Forks of our INVITE: a proxy behind the callee may bring several answers, each with a tag of its own. The first is the
-//! leg's dialog, the others are acknowledged and left (RFC 3261 section 13.2.2.4).
+//! Downstream forking: a proxy may return several 2xx responses to our INVITE, each with its own To tag. The first
+//! becomes the leg's dialog; the others get ACK and BYE (RFC 3261 section 13.2.2.4).
 
 use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
 use crate::call::{Call, Chore, Output};
 
-/// Forks that are told to stop; more are left to give up by themselves.
+/// The maximum number of forks that get ACK and BYE. Further ones are left to time out.
 const FORKS_MAX: usize = 8;
 
 impl Call {
-    /// A 2xx to an INVITE that has been answered: a repeat, or a fork.
+    /// Handles another 2xx to an answered INVITE: a retransmission or a fork.
     pub(in crate::call) fn answered_again(&mut self, id: LegId, message: &Message) {
         let Some(leg) = self.leg(id) else { return };
         let tag = message.to().tag().unwrap_or_default();

@@ -1,5 +1,5 @@
-//! INFO (RFC 6086) passes as it is: digits of phones that send them so. It has nothing to do with offers, and several may
-//! be on their way.
+//! Relays SIP INFO (RFC 6086) unchanged, and reads DTMF from it. INFO is independent of offer/answer, and several may
+//! be pending at once.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -11,17 +11,17 @@ use crate::call::{Call, Phase};
 use crate::machine::Now;
 use crate::refusal;
 
-/// INFOs on their way at once; one more is told to come later.
+/// The maximum number of pending INFO requests. Further ones get 500 with `Retry-After`.
 const INFOS_MAX: usize = 8;
 
-/// An INFO that was passed on and waits.
+/// A relayed INFO that is waiting for its response.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Passed {
     from: LegId,
     to: LegId,
     key: ServerKey,
     request: Message,
-    /// Of our request to `to`.
+    /// The CSeq of our request to `to`.
     cseq: u32,
 }
 
@@ -61,7 +61,7 @@ impl Call {
         self.info_answered(now, id, cseq, 408);
     }
 
-    /// The numbers of those that wait for this leg's answer.
+    /// The CSeq numbers of the INFO requests that wait for this leg's response.
     pub(in crate::call) fn asked_infos(&self, id: LegId) -> Vec<u32> {
         self.infos.iter().filter(|passed| passed.to == id).map(|passed| passed.cseq).collect()
     }
@@ -75,14 +75,14 @@ impl Call {
         self.dialog_lost(now, id, status);
     }
 
-    /// Takes those that wait for an answer of ours.
+    /// Removes and returns the INFO requests that wait for our response.
     pub(in crate::call) fn open_infos(&mut self) -> Vec<(LegId, ServerKey, Message)> {
         let open = std::mem::take(&mut self.infos);
         open.into_iter().map(|passed| (passed.from, passed.key, passed.request)).collect()
     }
 }
 
-/// The key that an INFO names: `Signal=5` in `application/dtmf-relay`, `5` in `application/dtmf`.
+/// The DTMF digit in an INFO: `Signal=5` in `application/dtmf-relay`, or `5` in `application/dtmf`.
 fn digit(message: &Message) -> Option<char> {
     let body = message.body_text()?;
     let signal = body.lines().find_map(|line| {

@@ -1,7 +1,7 @@
-//! The messages of a leg: everything that a call says is put together here.
+//! Builds the SIP requests and responses that a leg sends.
 //!
-//! Whatever came from outside may refuse to be put into a message (too many headers, a target with a blank in it); what
-//! can't be built is `None`, and the call does without.
+//! A value from the network may not fit into a message (too many headers, a target that contains a space). The builder
+//! then returns `None`, and the call continues without that message.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -23,32 +23,32 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::in_sip;
 use crate::refusal;
 
-/// What a call takes inside its dialogs.
+/// The methods that a call accepts in its dialogs.
 pub(crate) const ALLOW: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO, REFER";
-/// Extensions that a request of a call may require.
-/// What phones answer by themselves.
+/// The `Alert-Info` and `Call-Info` values that request auto-answer.
 const INTERCOM_ALERT: &str = "<http://localhost>;info=alert-autoanswer;delay=0";
 const INTERCOM_INFO: &str = "<sip:localhost>;answer-after=0";
 
+/// The option tags that a request may list in `Require`.
 const EXTENSIONS: [&str; 2] = [RELIABLE, "timer"];
 
-/// What a request requires and calls have not.
+/// The option tags in the request's `Require` header that calls do not support.
 pub(crate) fn unknown_to_calls(request: &Message) -> Vec<&str> {
     let is_known = |option: &&str| EXTENSIONS.iter().any(|known| known.eq_ignore_ascii_case(option));
     request.values(Header::Require).filter(|option| !is_known(option)).collect()
 }
 
-/// Under which epoch a request of ours with this CSeq was made: each epoch has a block of numbers.
+/// The call epoch in which our request with this CSeq was sent. Each epoch has its own block of numbers.
 pub fn epoch_of_cseq(number: u32) -> CallEpoch {
     CallEpoch((number / CSEQ_BLOCK).into())
 }
 
-/// The CANCEL of an INVITE that still rings, with why (RFC 3326).
+/// Builds the CANCEL for a pending INVITE, with a `Reason` header (RFC 3326).
 pub(in crate::call) fn cancel(invite: &Message, cause: Cause) -> Option<Message> {
     cancel_for(invite, Some(&reason(cause))).ok()
 }
 
-/// A `Reason` value.
+/// The `Reason` header value for a cause.
 pub(in crate::call) fn reason(cause: Cause) -> String {
     if cause == Cause::AnsweredElsewhere {
         return "SIP;cause=200;text=\"Call completed elsewhere\"".into();
@@ -63,13 +63,13 @@ pub(in crate::call) fn reason(cause: Cause) -> String {
     format!("Q.850;cause={}{text}", refusal::q850(cause))
 }
 
-/// The greatest number of the epoch of this one.
+/// The highest CSeq in the same epoch as `number`.
 pub(crate) fn last_cseq(number: u32) -> u32 {
     number | (CSEQ_BLOCK - 1)
 }
 
 impl Leg {
-    /// Our Contact: this leg, at the node that the far end knows.
+    /// Our Contact: the leg ID at the node address that the peer knows.
     pub(in crate::call) fn contact(&self) -> String {
         let (id, sent_by, transport) = (self.id, &self.sent_by, in_sip(self.flow.transport));
         match transport {
@@ -82,12 +82,12 @@ impl Leg {
         DialogId::from(self.id).branch(cseq, suffix)
     }
 
-    /// CSeq of the INVITE that opened this leg.
+    /// The CSeq of the leg's initial INVITE.
     pub(in crate::call) fn first_cseq(&self) -> u32 {
         self.opened_cseq
     }
 
-    /// Begins a request in the dialog, with a proof where the far end wants one.
+    /// Starts an in-dialog request, with credentials if the peer has sent a challenge.
     fn proved(&mut self, method: Method) -> RequestBuilder {
         let proof = self.proof(&method);
         let request = self.dialog.request(method);
@@ -97,7 +97,7 @@ impl Leg {
         }
     }
 
-    /// The INVITE that opens this leg.
+    /// Builds the leg's initial INVITE.
     pub(in crate::call) fn invite(
         &mut self,
         description: Option<&str>,
@@ -115,14 +115,14 @@ impl Leg {
             .header(Header::Expires, &expires_s.to_string())
             .header(Header::UserAgent, product);
         let session = self.session_offer();
-        // Some carriers want to be acknowledged, and refuse who can't.
+        // Some carriers reject an INVITE that does not support 100rel.
         let supported = if self.line.is_some() { "timer, 100rel" } else { "timer" };
         let request = request
             .maybe(Header::Replaces, self.replaces.as_deref())
             .maybe(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
             .maybe(Header::SessionExpires, session.as_deref())
             .maybe(Header::Supported, session.as_ref().map(|_| supported));
-        // Each maker heeds one of the two.
+        // Each phone vendor honours one of these two headers.
         let (alert, info) =
             (self.is_intercom.then_some(INTERCOM_ALERT), self.is_intercom.then_some(INTERCOM_INFO));
         let request = request.maybe(Header::AlertInfo, alert).maybe(Header::CallInfo, info);
@@ -141,7 +141,7 @@ impl Leg {
         with_description(request, description).build().ok()
     }
 
-    /// A request inside the dialog.
+    /// Builds an in-dialog request.
     pub(in crate::call) fn request(
         &mut self,
         method: &Method,
@@ -169,7 +169,7 @@ impl Leg {
         request.build().ok()
     }
 
-    /// What has become of this far end's REFER with this CSeq, as a status line (RFC 3515 section 2.4.5).
+    /// Builds the NOTIFY that reports the status of the peer's REFER with this CSeq (RFC 3515 section 2.4.5).
     pub(in crate::call) fn notify(
         &mut self,
         refer: u32,
@@ -190,7 +190,7 @@ impl Leg {
         request.body("message/sipfrag;version=2.0", body).build().ok()
     }
 
-    /// Acknowledges a provisional response (RFC 3262).
+    /// Builds a PRACK (RFC 3262).
     pub(in crate::call) fn prack(&mut self, acknowledges: &str, product: &str) -> Option<Message> {
         let request = self.proved(Method::Prack);
         let branch = self.branch(self.dialog.local_cseq, "");
@@ -198,7 +198,7 @@ impl Leg {
         request.header(Header::RAck, acknowledges).header(Header::UserAgent, product).build().ok()
     }
 
-    /// The ACK to a 2xx: a transaction of its own.
+    /// Builds the ACK for a 2xx, which has its own branch.
     pub(in crate::call) fn ack(
         &self,
         cseq: u32,
@@ -213,7 +213,8 @@ impl Leg {
         with_description(request, description).build().ok()
     }
 
-    /// ACK and BYE of a dialog that a fork of our INVITE made (RFC 3261 section 13.2.2.4); `nth` keeps branches apart.
+    /// Builds the ACK and BYE for a dialog that a fork of our INVITE created (RFC 3261 section 13.2.2.4). `nth` makes
+    /// the branches unique.
     pub(in crate::call) fn leave_fork(
         &mut self,
         invite: &Message,
@@ -225,7 +226,7 @@ impl Leg {
     ) -> Option<(Message, Message)> {
         let mut dialog = Dialog::uac(invite, answer).ok()?;
         let cseq = invite.cseq().number;
-        // Above all that was said by this Call-ID.
+        // The BYE's CSeq must exceed every one used with this Call-ID.
         dialog.local_cseq = self.dialog.local_cseq;
         self.dialog.local_cseq += 1;
         let via = |request: RequestBuilder, name: &str| {
@@ -240,7 +241,7 @@ impl Leg {
         Some((ack, bye))
     }
 
-    /// A response on this leg.
+    /// Builds a response on this leg.
     pub(in crate::call) fn response(
         &self,
         request: &Message,
@@ -276,7 +277,7 @@ impl Leg {
         response.build().ok()
     }
 
-    /// Takes the dialog from the 2xx to our INVITE; one without a Contact leaves the target as it was.
+    /// Confirms the dialog from the 2xx to our INVITE. A 2xx without a Contact leaves the remote target unchanged.
     pub(in crate::call) fn confirm(&mut self, message: &Message) {
         let invite = match &self.stage {
             Stage::Inviting { invite, .. } => Some(invite.clone()),
@@ -291,23 +292,23 @@ impl Leg {
         self.stage = Stage::Confirmed;
     }
 
-    /// A target refresh (RFC 3261 section 12.2).
+    /// Applies a target refresh (RFC 3261 section 12.2).
     pub(in crate::call) fn refresh_target(&mut self, message: &Message) {
         self.dialog.refresh_target(message);
     }
 
-    /// Whether a request is one of this dialog (RFC 3261 section 12.2.2): our tag named the leg, Call-ID and the far
-    /// end's tag must fit too. The far end's tag is not known before it has answered.
+    /// Whether a request belongs to this dialog (RFC 3261 section 12.2.2). Our tag selected the leg; the Call-ID and
+    /// the remote tag must match too. The remote tag is unknown until the peer has answered.
     pub(in crate::call) fn holds(&self, message: &Message) -> bool {
         let known = self.dialog.remote_tag();
         message.call_id() == self.dialog.call_id && (known.is_empty() || message.from().tag() == Some(known))
     }
 
-    /// False for a request out of order.
+    /// Returns false for an out-of-order request.
     pub(in crate::call) fn accept_cseq(&mut self, message: &Message) -> bool {
         let target = self.dialog.remote_target.clone();
         let in_order = self.dialog.receive(message).is_ok();
-        // The target moves when the request is taken, not when it is refused.
+        // Only an accepted request refreshes the remote target.
         self.dialog.remote_target = target;
         in_order
     }
@@ -320,7 +321,7 @@ fn with_description(request: RequestBuilder, description: Option<&str>) -> Reque
     }
 }
 
-/// `"Name" <uri>` with our tag.
+/// Formats `"Name" <uri>`, with our tag if one is given.
 pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> String {
     let display: Cow<'_, str> = match name {
         "" => Cow::Borrowed(""),
@@ -332,7 +333,7 @@ pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> S
     }
 }
 
-/// The description in a message, if it has one.
+/// The message's SDP body, if it has one.
 pub(in crate::call) fn description(message: &Message) -> Option<Arc<str>> {
     if !message.has_body_of("application/sdp") {
         return None;

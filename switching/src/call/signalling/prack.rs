@@ -1,4 +1,5 @@
-//! Provisional responses that are acknowledged by PRACK (RFC 3262): to a caller who requires that, and from whoever sends them.
+//! Reliable provisional responses (100rel and PRACK, RFC 3262). Tandem sends them to a caller that requires them, and
+//! acknowledges those of any callee.
 
 use std::sync::Arc;
 
@@ -14,19 +15,18 @@ use crate::call::leg::{Leg, Stage};
 use crate::call::{Call, Output};
 use crate::machine::Now;
 
-/// The option's name.
 pub(in crate::call) const RELIABLE: &str = "100rel";
 
-/// What a caller who requires it was told.
+/// The state of the reliable provisional responses to a caller.
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Told {
-    /// `RSeq` of the last response.
+    /// The `RSeq` of the last response.
     number: u32,
-    /// It waits for its PRACK.
+    /// The response that is waiting for its PRACK.
     open: Option<Open>,
-    /// Only one may be open (section 3): this follows, the newest of them.
+    /// The newest response queued behind it. Only one may be pending (section 3).
     next: Option<(u16, Option<Arc<str>>)>,
-    /// The 2xx waits too, for a description may not have been heard.
+    /// The 2xx waits for the PRACK too, because the pending response carries SDP.
     is_answered: bool,
 }
 
@@ -42,30 +42,29 @@ struct Open {
 
 /// T1, the round-trip estimate.
 const T1_MS: u64 = 500;
-/// Forks of one INVITE whose responses are told apart.
+/// The maximum number of forks per INVITE whose `RSeq` is tracked.
 const FORKS_MAX: usize = 8;
 
 impl Leg {
-    /// Its far end wants to acknowledge what it hears before the answer.
     fn wants_to_acknowledge(&self) -> bool {
         let Stage::Invited { invite, .. } = &self.stage else { return false };
         invite.has_token(Header::Require, RELIABLE)
     }
 
-    /// `RSeq` of the response that is being made.
+    /// The `RSeq` for the response that is being built.
     pub(in crate::call) fn rseq(&self, request: &Message, status: u16) -> Option<String> {
         let is_provisional = *request.method() == Method::Invite && (101..200).contains(&status);
         self.told.as_ref().filter(|_| is_provisional).map(|told| told.number.to_string())
     }
 
-    /// When a provisional response is sent again.
+    /// When the pending provisional response is retransmitted or times out.
     pub(in crate::call) fn told_at(&self) -> Option<u64> {
         let open =
             self.told.as_ref()?.open.as_ref().filter(|_| matches!(self.stage, Stage::Invited { .. }))?;
         Some(open.next_ms.min(open.until_ms))
     }
 
-    /// What acknowledges a response; `None` for one that was heard before, or came too early.
+    /// Builds the PRACK for a response. Returns `None` for a retransmitted or out-of-order response.
     fn pracked(&mut self, message: &Message, product: &str) -> Option<Message> {
         let Stage::Inviting { invite, .. } = &self.stage else { return None };
         let number: u32 = message.header(Header::RSeq)?.trim().parse().ok()?;
@@ -87,11 +86,11 @@ impl Leg {
 }
 
 impl Call {
-    /// Tells the caller how far his call is.
+    /// Sends a provisional response to the caller, reliably if the caller requires that.
     pub(in crate::call) fn tell_caller(&mut self, now: Now, status: u16, description: Option<Arc<str>>) {
         let Stage::Invited { key, invite } = self.caller.stage.clone() else { return };
         let status = if matches!(status, 180..=183) { status } else { 183 };
-        // A successor does not know the last number.
+        // A successor does not know the last `RSeq`.
         let is_reliable = self.caller.wants_to_acknowledge() && !self.has_moved();
         if is_reliable {
             let told = self.caller.told.get_or_insert_default();
@@ -113,7 +112,7 @@ impl Call {
         self.put(Output::Respond { key, message });
     }
 
-    /// The caller has heard it.
+    /// Handles the caller's PRACK.
     pub(in crate::call) fn acknowledged_early(
         &mut self,
         now: Now,
@@ -132,7 +131,7 @@ impl Call {
         let Some(told) = told.filter(|told| names(told)) else {
             return self.refuse(id, key, prack, 481, None);
         };
-        // An offer of its own would have to be answered here (section 5), before anybody is there to do so.
+        // An offer in a PRACK would need an answer in this response (section 5), before any callee can give one.
         let is_offer = messages::description(prack).is_some();
         told.open = None;
         let (next, is_answered) = (told.next.take(), std::mem::take(&mut told.is_answered));
@@ -144,14 +143,14 @@ impl Call {
         }
     }
 
-    /// True when the caller's 2xx has to wait for his PRACK (section 3).
+    /// Defers the caller's 2xx if it must wait for a PRACK (section 3), and returns whether it does.
     pub(in crate::call) fn answer_waits(&mut self) -> bool {
         let Some(told) = self.caller.told.as_mut() else { return false };
         told.is_answered = told.open.as_ref().is_some_and(|open| open.has_description);
         told.is_answered
     }
 
-    /// Sends again what was not acknowledged; a caller who never does is not there.
+    /// Retransmits the pending provisional response. Ends the call if no PRACK arrives within 64*T1.
     pub(in crate::call) fn repeat_provisional(&mut self, now: Now) {
         if self.caller.told_at().is_none_or(|at| at > now.steady_ms) {
             return;
@@ -166,7 +165,8 @@ impl Call {
         self.put(Output::Respond { key, message });
     }
 
-    /// Whether a provisional response of a callee's is news. One that wants to be acknowledged is.
+    /// Sends the PRACK for a callee's reliable provisional response. Returns false if the response must be ignored,
+    /// such as a retransmission.
     pub(in crate::call) fn is_news(&mut self, id: LegId, message: &Message) -> bool {
         if !message.has_token(Header::Require, RELIABLE) {
             return true;

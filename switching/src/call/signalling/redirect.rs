@@ -1,5 +1,5 @@
-//! Phones that send their calls elsewhere (3xx, RFC 3261 section 8.1.3.4), as desk phones do when somebody sets them to. The new target is
-//! dialled for whoever has the phone: by his rights, and on his bill.
+//! Call forwarding by 3xx redirect (RFC 3261 section 8.1.3.4), as desk phones do it. The new target is dialled with the
+//! permissions of the forwarding phone's user, and billed to that user.
 
 use tandem_callflow::Event;
 use tandem_sip::message::Message;
@@ -14,11 +14,11 @@ use crate::call::{Call, Chore, Phase, Wanted};
 use crate::machine::Now;
 use crate::routing::caller_id;
 
-/// Phones that send their calls to each other do so no more often than this.
+/// The maximum number of redirects per call, which stops forwarding loops.
 const REDIRECTS_MAX: u32 = 5;
 
 impl Call {
-    /// False when it leads nowhere: then the phone has only refused.
+    /// Follows a 3xx. Returns false if it cannot be followed; the response then counts as an ordinary failure.
     pub(in crate::call) fn is_redirected(&mut self, now: Now, id: LegId, message: &Message) -> bool {
         let is_dialling = matches!(self.phase, Phase::Dialling { .. });
         let Some(number) = message.contact().and_then(|contact| number_of(contact.uri)) else { return false };
@@ -51,7 +51,8 @@ impl Call {
         true
     }
 
-    /// A plain call becomes one that a successor can go on with: it rings the new number.
+    /// Returns whether the redirect is allowed. Turns a plain call into a call flow that dials the new number, so that
+    /// a successor can continue it.
     fn can_be_led_on(&mut self, number: &str, called: &str) -> bool {
         if let Some(running) = &self.running {
             return running.redirects() < REDIRECTS_MAX;
@@ -60,7 +61,7 @@ impl Call {
         let domain =
             NameAddr::parse(called).ok().and_then(|called| Some(called.parse_uri().ok()?.host.to_owned()));
         let (Some(mut place), Some(domain)) = (Place::put_through(number), domain) else { return false };
-        // Its one step has begun, or it would ring the number once more when that fails.
+        // Mark the only step as started, or it would dial the number again after a failure.
         place.progress.take(&place.flow.steps, Event::Began);
         let shown = caller_id::of_caller(&self.from, &domain, invite);
         self.running = Some(Box::new(Running::new(place, shown, domain)));

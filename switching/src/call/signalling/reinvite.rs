@@ -1,4 +1,5 @@
-//! Requests inside the dialogs: re-INVITE and UPDATE pass from one side to the other, one at a time (RFC 3264, 3311).
+//! In-dialog requests. Relays re-INVITE and UPDATE between the legs, one at a time (RFC 3264, RFC 3311), and handles
+//! hold and glare.
 
 use std::sync::Arc;
 
@@ -15,26 +16,26 @@ use crate::call::{Call, Output, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
-/// A request that was passed on and waits.
+/// A relayed re-INVITE or UPDATE that is in progress.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Exchange {
-    /// Who asked.
+    /// The leg that sent the request.
     from: LegId,
-    /// Who is asked.
+    /// The leg that it was relayed to.
     to: LegId,
     key: ServerKey,
     request: Message,
     method: Method,
-    /// Of our request to `to`.
+    /// The CSeq of our request to `to`.
     cseq: u32,
-    /// What `to` had been told before, to which a refusal takes it back.
+    /// Our previous SDP for `to`, which is restored if the offer is rejected.
     before: Option<Arc<str>>,
-    /// Where both were before.
+    /// The remote target and SDP of `from` and `to` before the exchange.
     known: [Option<Place>; 2],
     stage: ExchangeStage,
 }
 
-/// Where a phone is, by its own word: for requests, and for media.
+/// A peer's remote target and SDP.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
     target: String,
@@ -43,16 +44,16 @@ struct Place {
 
 #[derive(Debug, Clone, PartialEq)]
 enum ExchangeStage {
-    /// The other side has it.
+    /// Waiting for the other leg's response.
     Asked,
-    /// It agreed; the checkpoint is on its way, the answer waits for it.
+    /// The other leg has accepted. Our response waits for the checkpoint.
     Recording { response: Message },
-    /// Our 2xx waits for its ACK.
+    /// Our 2xx is waiting for its ACK.
     Answered,
 }
 
 impl Call {
-    /// A request inside a leg's dialog.
+    /// Handles an in-dialog request.
     pub(in crate::call) fn request(
         &mut self,
         now: Now,
@@ -63,7 +64,7 @@ impl Call {
     ) {
         let Some(leg) = self.leg(id) else { return };
         if matches!(message.method(), Method::Ack | Method::Cancel) {
-            // Neither is ever answered here: the transaction layer does what there is to do.
+            // The transaction layer handles both; neither gets a response here.
             return;
         }
         if !leg.holds(&message) {
@@ -73,7 +74,7 @@ impl Call {
             return self.refuse(id, key, &message, 500, None);
         }
         if leg.sent_by.is_empty() {
-            // No way to it was known when the call came here: it is reached where it speaks.
+            // No path to the phone was known at the takeover, so use the address on which its request arrived.
             leg.sent_by = flow.local.to_string();
         }
         leg.flow = flow;
@@ -100,7 +101,7 @@ impl Call {
         }
     }
 
-    /// Answers a request of leg `id` at once; without a description, so also right for a bare 200.
+    /// Responds to a request of leg `id` at once, without a body.
     pub(in crate::call) fn refuse(
         &mut self,
         id: LegId,
@@ -115,7 +116,7 @@ impl Call {
         self.put(Output::Respond { key, message });
     }
 
-    /// A new offer, or an INVITE that asks for one.
+    /// Handles a re-INVITE or UPDATE, with or without an SDP offer.
     fn offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
         let description = super::messages::description(&message);
         if *message.method() == Method::Update && description.is_none() {
@@ -153,7 +154,7 @@ impl Call {
         self.exchange = Some(Exchange { from, to, key, request, method, cseq, before, known, stage });
     }
 
-    /// An UPDATE that says nothing of media: where its sender is now (RFC 3311 section 5.2).
+    /// Handles an UPDATE without SDP, which only refreshes the remote target (RFC 3311 section 5.2).
     fn refresh_target(&mut self, id: LegId, key: ServerKey, update: &Message) {
         let known = self.place(id);
         if let Some(leg) = self.leg(id) {
@@ -170,8 +171,8 @@ impl Call {
         Some(Place { target: leg.dialog.remote_target.clone(), description: leg.media.remote.clone() })
     }
 
-    /// Why a leg's offer can't be passed on now: its own request is open (500 and Retry-After), or one of ours or of the
-    /// other side (491; RFC 3261 section 14.2, RFC 3311 section 5.2).
+    /// The status and `Retry-After` for an offer that cannot be relayed yet: 500 if the leg's own request is pending,
+    /// 491 if ours or the other leg's is (RFC 3261 section 14.2, RFC 3311 section 5.2).
     fn must_wait(&self, id: LegId) -> Option<(u16, Option<u32>)> {
         const OWN_IS_OPEN: (u16, Option<u32>) = (500, Some(1));
         const OTHER_IS_OPEN: (u16, Option<u32>) = (491, None);
@@ -189,7 +190,7 @@ impl Call {
         (winner || waits(&self.caller)).then_some(OTHER_IS_OPEN)
     }
 
-    /// Sends a request in the dialog of leg `id`; gives its CSeq number.
+    /// Sends an in-dialog request on leg `id`, and returns its CSeq number.
     pub(in crate::call) fn ask(
         &mut self,
         id: LegId,
@@ -204,7 +205,7 @@ impl Call {
         Some(cseq)
     }
 
-    /// A response to a request that was passed on.
+    /// Handles a response to a relayed re-INVITE or UPDATE.
     pub(in crate::call) fn exchange_response(&mut self, now: Now, id: LegId, cseq: u32, message: &Message) {
         let current = self
             .exchange
@@ -227,7 +228,7 @@ impl Call {
         }
     }
 
-    /// A carrier wants a proof of what was passed on to it.
+    /// Resends the relayed request with credentials after a carrier's challenge.
     fn ask_with_proof(&mut self, now: Now, exchange: Exchange) {
         let is_offer = super::messages::description(&exchange.request).is_some();
         let said = self.leg(exchange.to).and_then(|leg| leg.media.local.clone()).filter(|_| is_offer);
@@ -238,12 +239,13 @@ impl Call {
         }
     }
 
-    /// A request with this CSeq was ours, or a former owner's, which may not have lived to acknowledge its 200.
+    /// Whether this node or a previous owner sent the request with this CSeq. A previous owner may have failed before
+    /// it acknowledged the 200.
     fn has_asked(&mut self, id: LegId, cseq: u32) -> bool {
         self.leg(id).is_some_and(|leg| cseq > CSEQ_BLOCK && cseq <= leg.dialog.local_cseq)
     }
 
-    /// Both agree on new descriptions. What has changed by them is recorded before it is answered.
+    /// Handles the other leg's 2xx. Any change is committed before our response is sent.
     fn exchange_agreed(&mut self, now: Now, exchange: Exchange, message: &Message) {
         let offer = super::messages::description(&exchange.request);
         let answer = super::messages::description(message);
@@ -287,7 +289,7 @@ impl Call {
         self.propose_checkpoint(Proposal::Exchange, self.change(note));
     }
 
-    /// The change is in the log, or its outcome is unknown, which must not silence two people: it is answered.
+    /// Sends the 200 after the checkpoint, even if its outcome is unknown: a slow Raft log must not cut off the audio.
     pub(in crate::call) fn exchange_recorded(&mut self, now: Now) {
         let Some(exchange) = self.exchange.take() else { return };
         let ExchangeStage::Recording { response } = exchange.stage else {
@@ -306,26 +308,26 @@ impl Call {
         self.exchange = Some(Exchange { stage: ExchangeStage::Answered, ..exchange });
     }
 
-    /// The ACK came.
+    /// Ends the exchange when its ACK arrives.
     pub(in crate::call) fn end_exchange(&mut self, from: LegId) {
         if self.exchange.as_ref().is_some_and(|e| e.from == from && e.stage == ExchangeStage::Answered) {
             self.exchange = None;
         }
     }
 
-    /// Takes the request that waits for an answer of ours, if one does.
+    /// Ends the exchange, and returns its request if that still needs a response.
     pub(in crate::call) fn open_exchange(&mut self) -> Option<(LegId, ServerKey, Message)> {
         let exchange = self.exchange.take()?;
         let open = exchange.stage != ExchangeStage::Answered;
         open.then_some((exchange.from, exchange.key, exchange.request))
     }
 
-    /// The exchange that waits for this leg's answer.
+    /// The exchange that is waiting for this leg's response.
     pub(in crate::call) fn asked_exchange(&self, id: LegId) -> Option<Exchange> {
         self.exchange.clone().filter(|exchange| exchange.to == id && exchange.stage == ExchangeStage::Asked)
     }
 
-    /// The other side said no.
+    /// Restores the previous SDP and relays the other leg's rejection.
     pub(in crate::call) fn exchange_refused(&mut self, now: Now, exchange: Exchange, status: u16) {
         self.exchange = None;
         if let Some(leg) = self.leg(exchange.to) {
@@ -335,7 +337,7 @@ impl Call {
         self.dialog_lost(now, exchange.to, status);
     }
 
-    /// 481 and 408 end a dialog (RFC 3261 section 12.2.1.2); a phone that said 481 needs no BYE.
+    /// Ends the call on 408 or 481 (RFC 3261 section 12.2.1.2). A phone that sent 481 needs no BYE.
     pub(in crate::call) fn dialog_lost(&mut self, now: Now, id: LegId, status: u16) {
         if !matches!(status, 408 | 481) {
             return;
@@ -346,7 +348,6 @@ impl Call {
         self.finish(now, Cause::Unreachable);
     }
 
-    /// The other side said nothing.
     pub(in crate::call) fn exchange_unanswered(&mut self, now: Now, id: LegId, cseq: u32) {
         let Some(exchange) = self.exchange.take() else { return };
         if exchange.to == id && exchange.cseq == cseq {
@@ -356,7 +357,7 @@ impl Call {
         }
     }
 
-    /// Compares both descriptions with what is known of hold; a change has a name.
+    /// Updates each leg's hold state from its remote SDP. Returns a note if the call was held or resumed.
     pub(in crate::call) fn update_hold(&mut self) -> Option<CallNote> {
         let before = self.is_held();
         let ids: Vec<LegId> = self.leg_ids().collect();

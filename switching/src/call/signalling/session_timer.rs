@@ -1,5 +1,5 @@
-//! Session timers (RFC 4028): a far end that wants them, and every carrier, says now and then that it is still there, or is told so. Who
-//! does not is gone, also while nobody hears anything.
+//! Session timers (RFC 4028), offered to every carrier and used with any peer that asks for them. A session that is not
+//! refreshed ends the call, even when no media is expected.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -10,24 +10,24 @@ use crate::call::failover::retarget::Refresh;
 use crate::call::leg::{Leg, Stage};
 use crate::machine::Now;
 
-/// The shortest that is agreed to, in seconds.
+/// Our `Min-SE`, in seconds.
 pub(crate) const SESSION_MIN: u32 = 90;
-/// What a carrier is offered.
+/// The `Session-Expires` offered to carriers, in seconds.
 const SESSION: u32 = 1_800;
-/// A call ends so long before its session does (section 10), or a third of it.
+/// A call ends this long before its session expires, or a third of the interval if that is less (section 10).
 const BEFORE_END_MS: u64 = 32_000;
 
-/// What was agreed on.
+/// A negotiated session timer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::call) struct Session {
     pub(in crate::call) seconds: u32,
-    /// Without a word from the far end it is gone then, by the steady clock.
+    /// When the call ends unless the session is refreshed, on the monotonic clock.
     until_ms: u64,
-    /// It is this switch's turn to say something, then.
+    /// When Tandem sends the refresh, if it is the refresher.
     ours_ms: Option<u64>,
 }
 
-/// `Session-Expires`: seconds, and who refreshes.
+/// A parsed `Session-Expires` header.
 struct Asked<'a> {
     seconds: u32,
     refresher: Option<&'a str>,
@@ -44,12 +44,12 @@ fn has_timers(message: &Message) -> bool {
     message.values(Header::Supported).any(|option| option.eq_ignore_ascii_case("timer"))
 }
 
-/// Whether a request wants to be refreshed more often than is agreed to.
+/// Whether the request's session interval is below our `Min-SE`.
 pub(crate) fn is_too_short(request: &Message) -> bool {
     asked(request).is_some_and(|asked| asked.seconds < SESSION_MIN)
 }
 
-/// What a request for a session is answered: `Session-Expires`, and whether the asker has to do something for it.
+/// The `Session-Expires` value for our 2xx, and whether the peer is the refresher.
 pub(in crate::call) fn answer(request: &Message) -> Option<(String, bool)> {
     let asked = asked(request)?;
     let is_theirs = is_theirs(request, &asked);
@@ -57,13 +57,14 @@ pub(in crate::call) fn answer(request: &Message) -> Option<(String, bool)> {
     Some((format!("{};refresher={refresher}", asked.seconds), is_theirs))
 }
 
-/// Who asks refreshes, unless he can't or does not want to.
+/// The UAC refreshes, unless it does not support session timers or asks the UAS to refresh.
 fn is_theirs(request: &Message, asked: &Asked<'_>) -> bool {
     has_timers(request) && asked.refresher != Some("uas")
 }
 
 impl Leg {
-    /// What this leg's far end is offered, as a header's value: carriers always, others when we have to speak for the session.
+    /// The `Session-Expires` value for our request. Carriers always get one; other peers do when Tandem is the
+    /// refresher.
     pub(in crate::call) fn session_offer(&self) -> Option<String> {
         let ours = self.session.filter(|session| session.ours_ms.is_some()).map(|session| session.seconds);
         let offered = ours.or(self.session_min).or(self.line.as_ref().map(|_| SESSION))?;
@@ -71,25 +72,25 @@ impl Leg {
         Some(format!("{offered}{refresher}"))
     }
 
-    /// A request of the far end asks for a session, or goes on with it.
+    /// Starts or refreshes the session timer from the peer's request.
     pub(in crate::call) fn session_by_request(&mut self, now: Now, request: &Message) {
         let asked = asked(request);
         self.session = asked.map(|asked| Session::new(now, asked.seconds, !is_theirs(request, &asked)));
     }
 
-    /// The far end's 2xx says what has become of our offer.
+    /// Starts or refreshes the session timer from the peer's 2xx.
     pub(in crate::call) fn session_by_answer(&mut self, now: Now, answer: &Message) {
         let asked = asked(answer);
         self.session = asked.map(|asked| Session::new(now, asked.seconds, asked.refresher != Some("uas")));
     }
 
-    /// When something is due for its session.
+    /// When the session is next refreshed or expires.
     pub(in crate::call) fn session_at(&self) -> Option<u64> {
         let session = self.session.filter(|_| self.stage == Stage::Confirmed)?;
         Some(session.ours_ms.unwrap_or(session.until_ms).min(session.until_ms))
     }
 
-    /// A carrier wants longer sessions: it is asked again with what it wants.
+    /// Adopts the `Min-SE` of a 422. Returns true if it exceeds our last offer, so that a retry makes sense.
     pub(in crate::call) fn takes_longer(&mut self, message: &Message) -> bool {
         let wanted = message.header(Header::MinSe).and_then(|min| min.split(';').next()?.trim().parse().ok());
         let is_new = wanted.is_some_and(|wanted: u32| wanted > self.session_min.unwrap_or(SESSION));
@@ -107,7 +108,7 @@ impl Session {
 }
 
 impl Call {
-    /// Says that this switch is still there where that is its turn; a far end that has said nothing is gone.
+    /// Sends the session refreshes that are due, and ends the call if a session has expired.
     pub(in crate::call) fn sessions_due(&mut self, now: Now) {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
         let due = legs.filter(|leg| leg.session_at().is_some_and(|at| at <= now.steady_ms));
