@@ -1,4 +1,4 @@
-//! What a message costs: scanning (with rsip beside us), building an answer, and a whole server transaction.
+//! Benchmarks for parsing (compared with rsip), building a response, and a complete server transaction.
 #![allow(missing_docs, clippy::unwrap_used)]
 
 use std::hint::black_box;
@@ -71,7 +71,7 @@ fn answering(c: &mut Criterion) {
     });
 }
 
-/// 20,000 transactions wait for timer J while one more comes, is answered, comes again and is found.
+/// One transaction is created, answered and matched to a retransmission while 20,000 others wait for timer J.
 fn transaction(c: &mut Criterion) {
     let request = |n: u64| {
         let text = REGISTER.replace("z9hG4bK1", &format!("z9hG4bK{n}"));

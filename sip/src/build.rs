@@ -1,5 +1,5 @@
-//! Building messages. A built message is scanned like one from outside, so that nothing leaves that we would refuse
-//! ourselves; CR, LF and NUL in any value are refused, so that no value can add a header.
+//! Message builders. A built message goes through the parser, so Tandem never sends one that it would reject itself.
+//! CR, LF and NUL are rejected in every value, which prevents header injection.
 
 mod request;
 mod response;
@@ -15,15 +15,15 @@ pub use response::ResponseBuilder;
 /// Why a message could not be built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BuildError {
-    /// A value holds a CR, LF or NUL, or a header name is no token.
-    #[error("a value would add a header")]
+    /// A value contains CR, LF or NUL, or a header name is not a token.
+    #[error("header injection: a value contains a forbidden character")]
     Injection,
-    /// What was put together is no message: usually a header is missing.
-    #[error("not a message: {0}")]
+    /// The result does not parse, usually because a header is missing.
+    #[error("invalid SIP message: {0}")]
     Incomplete(#[from] ParseError),
 }
 
-/// The text of a message while it grows.
+/// A message under construction.
 #[derive(Clone, Debug)]
 struct Draft {
     text: Vec<u8>,
@@ -58,7 +58,7 @@ impl Draft {
         }
         self.text.extend_from_slice(b"\r\n");
         self.text.extend_from_slice(body);
-        // What is sent may be kept for half a minute, a hundred thousand times: it takes no more room than it needs.
+        // Copy to an exact-size buffer: 100,000 sent messages may each be kept for half a minute.
         Ok(Message::parse(Bytes::copy_from_slice(&self.text))?)
     }
 }

@@ -1,4 +1,4 @@
-//! Dialogs (RFC 3261 section 12): plain fields that can be kept, replicated and taken over by another node.
+//! Dialog state (RFC 3261 section 12), as plain fields that can be replicated and taken over by another node.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,11 +11,10 @@ use crate::uri::Uri;
 /// The state of one side of a dialog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dialog {
-    /// Call-ID.
     pub call_id: String,
-    /// Our whole From value (To, where the peer asked first), with our tag.
+    /// The full local address with our tag: From for a UAC, To for a UAS.
     pub local: String,
-    /// The peer's whole value, with its tag.
+    /// The full remote address with the peer's tag.
     pub remote: String,
     /// URIs of the route set as whole `<uri>` values, nearest first.
     pub route_set: Vec<String>,
@@ -27,18 +26,18 @@ pub struct Dialog {
     pub remote_cseq: Option<u32>,
 }
 
-/// Why no dialog came of a request or response.
+/// Why a request or response cannot create a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DialogError {
-    /// No Contact, or one that is no address.
-    #[error("no Contact to speak to")]
+    /// The Contact is missing or invalid.
+    #[error("missing or invalid Contact")]
     NoContact,
-    /// The tag that makes it a dialog is missing.
-    #[error("no tag")]
+    /// The response has no To tag.
+    #[error("missing To tag")]
     NoTag,
 }
 
-/// A request of the peer that comes with an old CSeq: answered by 500 (RFC 3261 section 12.2.2).
+/// The peer's request has an old CSeq, and must be rejected with 500 (RFC 3261 section 12.2.2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("CSeq out of order")]
 pub struct OutOfOrder;
@@ -55,7 +54,7 @@ pub struct Target {
 }
 
 impl Dialog {
-    /// The answering side's dialog from the request that made it, with our To-tag (section 12.1.1).
+    /// Creates the UAS side of a dialog from the request and our To tag (section 12.1.1).
     pub fn uas(request: &Message, local_tag: &str) -> Result<Self, DialogError> {
         let contact = request.contact().ok_or(DialogError::NoContact)?;
         let to = request.header(Header::To).unwrap_or("");
@@ -74,7 +73,7 @@ impl Dialog {
         })
     }
 
-    /// The asking side's dialog from its request and a response with a To-tag (section 12.1.2).
+    /// Creates the UAC side of a dialog from the request and a response with a To tag (section 12.1.2).
     pub fn uac(request: &Message, response: &Message) -> Result<Self, DialogError> {
         let contact = response.contact().ok_or(DialogError::NoContact)?;
         response.to().tag().ok_or(DialogError::NoTag)?;
@@ -91,12 +90,11 @@ impl Dialog {
         })
     }
 
-    /// Our tag.
     pub fn local_tag(&self) -> &str {
         tag_of(&self.local)
     }
 
-    /// The peer's tag; empty for a peer of RFC 2543.
+    /// The peer's tag; empty for an RFC 2543 peer.
     pub fn remote_tag(&self) -> &str {
         tag_of(&self.remote)
     }
@@ -110,8 +108,8 @@ impl Dialog {
             && remote.tag().unwrap_or("") == self.remote_tag()
     }
 
-    /// Takes an in-dialog request of the peer: its CSeq must be above the last (ACK and CANCEL carry an old one
-    /// rightly), and a target refresh moves the remote target.
+    /// Accepts an in-dialog request from the peer. Its CSeq must exceed the last one, except for ACK and CANCEL, which
+    /// reuse the INVITE's. A target refresh updates the remote target.
     pub fn receive(&mut self, request: &Message) -> Result<(), OutOfOrder> {
         if matches!(request.method(), Method::Ack | Method::Cancel) {
             return Ok(());
@@ -125,7 +123,7 @@ impl Dialog {
         Ok(())
     }
 
-    /// Moves the remote target to the Contact of a target refresh request of the peer, or of its 2xx to ours.
+    /// Updates the remote target from the Contact of the peer's target refresh request, or of its 2xx to ours.
     pub fn refresh_target(&mut self, message: &Message) {
         let refreshes =
             matches!(message.method(), Method::Invite | Method::Update | Method::Subscribe | Method::Refer);
@@ -135,8 +133,8 @@ impl Dialog {
         }
     }
 
-    /// Request-URI, Route values and next hop of the next request (section 12.2.1.1): a strict first router takes the
-    /// place of the target, which then goes last.
+    /// The Request-URI, Route values and next hop for the next request (section 12.2.1.1). If the first route is a
+    /// strict router, it becomes the Request-URI and the remote target becomes the last route.
     pub fn target(&self) -> Target {
         let remote = self.remote_target.clone();
         let Some(first) = self.route_set.first().map(|route| route_uri(route)) else {
@@ -152,14 +150,14 @@ impl Dialog {
         Target { request_uri: first.split('?').next().unwrap_or(first).to_owned(), routes, next_hop }
     }
 
-    /// Begins the next request of this dialog: Request-URI, Route, From, To, Call-ID and the next CSeq. Via, Contact and
-    /// body are the caller's to add.
+    /// Starts the dialog's next request with Request-URI, Route, From, To, Call-ID and the next CSeq. The caller adds
+    /// Via, Contact and the body.
     pub fn request(&mut self, method: Method) -> RequestBuilder {
         self.local_cseq = self.local_cseq.saturating_add(1);
         self.request_with(method, self.local_cseq)
     }
 
-    /// Begins the ACK of a 2xx, which carries the CSeq number of its INVITE (section 13.2.2.4).
+    /// Starts the ACK for a 2xx, which carries the CSeq number of its INVITE (section 13.2.2.4).
     pub fn ack(&self, invite_cseq: u32) -> RequestBuilder {
         self.request_with(Method::Ack, invite_cseq)
     }

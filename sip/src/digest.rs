@@ -1,8 +1,9 @@
-//! Digest authentication (RFC 3261 section 22, RFC 7616, RFC 8760): SHA-256 is offered first, MD5 after it for old phones.
+//! Digest authentication (RFC 3261 section 22, RFC 7616, RFC 8760). SHA-256 is offered first, then MD5 for older
+//! phones.
 //!
-//! We keep only HA1 (the hash of user, realm and password), never the password. Nonces carry their own time and a
-//! proof that we made them, so that any node of the cluster can check any nonce and none is stored. Which uses of a nonce a
-//! node has seen is kept in [`UsedNonces`], by each node for itself.
+//! Tandem stores only HA1 (the hash of user, realm and password), never the password. Nonces are stateless: each
+//! carries its timestamp and an HMAC, so any node of the cluster can verify any nonce. Each node tracks the nonce
+//! counts that it has seen in [`UsedNonces`], for replay protection.
 
 mod client;
 mod credentials;
@@ -17,12 +18,12 @@ pub use credentials::{Credentials, CredentialsError, StoredHa1, Verdict};
 pub use nonce::{NonceKey, NonceState};
 pub use used::UsedNonces;
 
-/// The hash of a challenge.
+/// The hash algorithm of a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Algorithm {
     /// RFC 8760.
     Sha256,
-    /// RFC 3261; what old phones know.
+    /// RFC 3261; the only one that older phones support.
     Md5,
 }
 
@@ -35,7 +36,7 @@ impl Algorithm {
         }
     }
 
-    /// The algorithm of this token, without case; the `-sess` variants are not ours.
+    /// Parses the token case-insensitively. The `-sess` variants are not supported.
     pub fn parse(token: &str) -> Option<Self> {
         [Self::Sha256, Self::Md5].into_iter().find(|a| a.as_str().eq_ignore_ascii_case(token))
     }
@@ -63,11 +64,12 @@ pub fn challenges(realm: &str, nonce: &str, stale: bool) -> [String; 2] {
     [Algorithm::Sha256, Algorithm::Md5].map(|algorithm| challenge(realm, nonce, algorithm, stale))
 }
 
-/// One challenge. Realm and nonce are ours and hold no quotes.
+/// One challenge. Tandem supplies the realm and nonce, which contain no quotes.
 pub fn challenge(realm: &str, nonce: &str, algorithm: Algorithm, stale: bool) -> String {
     let stale = if stale { ", stale=true" } else { "" };
-    // Blanks around `=` are legal (RFC 3261 section 25.1, EQUAL). SIPp 3.6 takes the first `algorithm=` of all challenges
-    // and gives up when it isn't MD5: it passes over this form, as every parser that knows no blanks falls back to MD5.
+    // Spaces around `=` are legal (RFC 3261 section 25.1, EQUAL). SIPp 3.6 uses the first `algorithm=` of all
+    // challenges and aborts unless it is MD5. It skips this form, and any parser that does not allow the spaces falls
+    // back to MD5.
     let algorithm = match algorithm {
         Algorithm::Sha256 => "algorithm = SHA-256",
         Algorithm::Md5 => "algorithm=MD5",

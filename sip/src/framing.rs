@@ -1,7 +1,7 @@
-//! Cutting a byte stream into messages (RFC 3261 section 18.3) and keep-alives (RFC 5626 section 4.4.1).
+//! Splits a byte stream into messages (RFC 3261 section 18.3) and CRLF keep-alives (RFC 5626 section 4.4.1).
 //!
-//! The framer looks for the end of the headers and for Content-Length, and at nothing else; [`crate::Message::parse`] judges
-//! what it cut. A stream that can't be cut is to be closed: there is no way to find the next message in it.
+//! The framer looks only for the end of the headers and for Content-Length; [`crate::Message::parse`] validates the
+//! rest. After a framing error the connection must be closed, because the next message cannot be found.
 
 use bytes::{Buf, Bytes, BytesMut};
 use memchr::memmem;
@@ -11,14 +11,14 @@ use crate::message::{LINE_MAX, MESSAGE_MAX, content_length};
 /// Largest header section, in bytes.
 pub const HEAD_MAX: usize = 32_768;
 
-/// What stood in the stream.
+/// An item read from the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Frame {
     /// One whole message.
     Message(Bytes),
     /// CRLF CRLF between messages: the peer asks for a [`Frame::Pong`].
     Ping,
-    /// CRLF between messages on a connection that we opened: the answer to our ping.
+    /// CRLF between messages on a connection that we opened: the reply to our ping.
     Pong,
 }
 
@@ -31,18 +31,18 @@ pub enum FrameError {
     /// A message longer than [`MESSAGE_MAX`].
     #[error("message too long")]
     TooLong,
-    /// No Content-Length, which RFC 3261 section 18.3 demands on streams, or a broken one.
+    /// Content-Length is invalid, or missing although RFC 3261 section 18.3 requires it on streams.
     #[error("no usable Content-Length")]
     NoLength,
 }
 
-/// The bytes of one stream that are not cut yet. Only who opened a connection pings (RFC 5626 section 3.5.1), so line
-/// ends between messages are pings on a connection that we accepted and pongs on one that we opened.
+/// Buffers the unframed bytes of one stream. Only the side that opened a connection sends pings (RFC 5626 section
+/// 3.5.1), so CRLFs between messages are pings on an accepted connection and pongs on one that we opened.
 #[derive(Debug, Default)]
 pub struct Framer {
     opened: bool,
     buffer: BytesMut,
-    /// Up to here no end of headers was found: no byte is searched twice.
+    /// The offset up to which the end of the headers was not found, so that no byte is searched twice.
     searched: usize,
     /// The length of the message at the start of the buffer, once known.
     expected: Option<usize>,
@@ -59,17 +59,18 @@ impl Framer {
         Self { opened: true, ..Self::default() }
     }
 
-    /// Adds what was read. The buffer is bounded when every push is followed by [`Framer::next`] until it gives `None`.
+    /// Appends received bytes. The buffer stays bounded if every push is followed by [`Framer::next`] until it returns
+    /// `None`.
     pub fn push(&mut self, read: &[u8]) {
         self.buffer.extend_from_slice(read);
     }
 
-    /// Bytes that wait for the rest of their message.
+    /// The number of buffered bytes.
     pub fn pending(&self) -> usize {
         self.buffer.len()
     }
 
-    /// True while a message has begun and is not whole; line ends that wait are no message.
+    /// True while a message is partly received. Buffered CRLFs do not count.
     pub fn is_mid_message(&self) -> bool {
         let line_ends_max = 3;
         self.expected.is_some()
@@ -95,13 +96,14 @@ impl Framer {
         }
     }
 
-    /// After an error: the headers that say no usable length, so that their sender can be told.
+    /// After an error, takes the headers that lack a usable Content-Length, so that the request can get an error
+    /// response.
     pub fn uncut(&mut self) -> Option<Bytes> {
         let end = memmem::find(self.buffer.get(..HEAD_MAX.min(self.buffer.len()))?, b"\r\n\r\n")?;
         Some(self.buffer.split_to(end.saturating_add(4)).freeze())
     }
 
-    /// Takes line ends off the front. Half a ping waits for the rest; a single line end before a message is dropped.
+    /// Consumes leading CRLFs. Half a ping waits for the rest; a single CRLF before a message is dropped.
     fn keep_alive(&mut self) -> Option<Frame> {
         if self.opened && self.buffer.starts_with(b"\r\n") {
             self.buffer.advance(2);
@@ -117,7 +119,7 @@ impl Framer {
         None
     }
 
-    /// The length of the message that begins the buffer, once its headers are all there.
+    /// The length of the first message in the buffer, once its headers are complete.
     fn measure(&mut self) -> Result<Option<usize>, FrameError> {
         let from = self.searched.saturating_sub(3);
         let unseen = self.buffer.get(from..).unwrap_or_default();
@@ -135,7 +137,7 @@ impl Framer {
     }
 }
 
-/// The value of Content-Length in a header section. Two that differ are as bad as none: they smuggle.
+/// The Content-Length of a header section. Conflicting values are an error, to prevent request smuggling.
 fn body_length(head: &[u8]) -> Result<usize, FrameError> {
     let mut length = None;
     for line in head.split(|b| *b == b'\n') {

@@ -1,10 +1,10 @@
-//! Header field names: the ones a switch looks at as an enum, the rest as text.
+//! Header field names: an enum for those that Tandem uses, and text for the rest.
 //!
-//! Names compare without case, and the compact forms of RFC 3261 section 7.3.3 are the same names.
+//! Names are case-insensitive, and the compact forms of RFC 3261 section 7.3.3 equal their long forms.
 
 use std::fmt;
 
-/// Longest known name, in bytes; a longer one is `Other` without a look at the table.
+/// The maximum length of a known name, in bytes. A longer one is `Other` without a table lookup.
 const KNOWN_MAX: usize = 32;
 
 macro_rules! headers {
@@ -17,7 +17,7 @@ macro_rules! headers {
             Other(&'a str),
         }
 
-        /// The same names without the text of `Other`: one byte in each scanned line.
+        /// A header name without the text of `Other`, so that it takes one byte in each parsed line.
         #[allow(clippy::enum_variant_names)] // CallId is a name, not a stutter
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum Id { $($variant,)* Other }

@@ -1,19 +1,19 @@
-//! SIP as pure machines: messages, URIs, building, stream framing, the transactions of RFC 3261 section 17, dialogs, digest
-//! and SDP. The same input gives the same output bytes.
+//! A sans-I/O SIP stack: messages, URIs, builders, stream framing, the transactions of RFC 3261 section 17, dialogs,
+//! digest authentication and SDP. The same input always produces the same output bytes.
 //!
-//! It never knows sockets, clocks, randomness, threads or logs: time is a `u64` of milliseconds that only goes
-//! forward, ids and keys come in as values, and what is to be sent goes out as values. It doesn't know calls, tenants or
-//! registrations either; those are `switching`.
+//! The crate uses no sockets, clocks, randomness, threads or logging. Time is a monotonic `u64` of milliseconds, IDs
+//! and keys are passed in, and messages to send are returned as values. Calls, tenants and registrations belong to
+//! `switching`.
 //!
-//! Start reading at [`message::Message`], then [`transaction::Table`], the one door for a node's messages.
+//! Start reading at [`message::Message`], then [`transaction::Table`], through which all of a node's messages pass.
 //!
-//! # The border to `rsip`
+//! # Use of `rsip`
 //!
-//! What comes from the wire is read by our own scanner, because rsip's parser refuses valid messages (unknown
-//! methods, folded lines, quoted parameters) and copies every header. rsip is the vocabulary of status codes here
-//! ([`status`]); in tests its builders generate messages that our scanner must read alike, and it is the peer in the
-//! bench. Its URI and digest types are not used: the first can't hold a user with parameters or an escaped
-//! host, the second needs the clear password where we keep only HA1.
+//! Tandem parses received messages with its own scanner, because rsip's parser rejects valid messages (unknown methods,
+//! folded lines, quoted parameters) and copies every header. rsip provides the status codes ([`status`]), generates
+//! messages for differential tests, and is the baseline in the benchmark. Its URI type is not used because it cannot
+//! hold a user with parameters or an escaped host, nor its digest type, which needs the clear password where Tandem
+//! stores only HA1.
 
 pub mod build;
 pub mod dialog;

@@ -1,7 +1,7 @@
-//! A SIP message: immutable, cheap to clone, over the bytes that came from the wire.
+//! A SIP message: an immutable, cheaply cloned view of the received bytes.
 //!
-//! Parsing checks what every later step relies on (start line, Via, From, To, Call-ID, CSeq, length), so that the
-//! accessors of those have no error. All other headers stay text until asked for.
+//! Parsing validates what every later step relies on (start line, Via, From, To, Call-ID, CSeq, length), so those
+//! accessors cannot fail. All other headers are parsed on demand.
 
 mod edit;
 mod malformed;
@@ -22,9 +22,9 @@ pub use malformed::refuse_malformed;
 pub use scan::ParseError;
 pub(crate) use scan::{content_length, is_token};
 
-/// Largest message, in bytes: what fits a datagram.
+/// The maximum message size, in bytes: the limit of a datagram.
 pub const MESSAGE_MAX: usize = 65_535;
-/// Most header lines.
+/// The maximum number of header lines.
 pub const HEADERS_MAX: usize = 256;
 /// Longest header with its continuation lines, in bytes.
 pub const LINE_MAX: usize = 8_192;
@@ -52,7 +52,7 @@ enum Start {
     Response { status: u16, reason: Span },
 }
 
-/// One header line: which header, and where its name and (trimmed, unfolded) value stand.
+/// One header line: its ID, and the positions of its name and its trimmed, unfolded value.
 #[derive(Clone, Copy, Debug)]
 struct Line {
     id: Id,
@@ -71,7 +71,6 @@ struct Span {
 pub struct CSeq {
     /// The sequence number, below 2^31.
     pub number: u32,
-    /// The method.
     pub method: Method,
 }
 
@@ -85,8 +84,8 @@ pub enum Contacts<'a> {
 }
 
 impl Message {
-    /// Scans a whole message: a datagram, or what the framer cut from a stream. Bytes after Content-Length are
-    /// dropped; folded lines are joined and bytes that are not UTF-8 become `?` (only then is the text copied).
+    /// Parses a complete message: a datagram, or a frame of a stream. Bytes beyond Content-Length are dropped. Folded
+    /// lines are joined and invalid UTF-8 becomes `?`; only those cases copy the text.
     pub fn parse(bytes: Bytes) -> Result<Self, ParseError> {
         scan::scan(bytes).map(|inner| Self { inner: Arc::new(inner) })
     }
@@ -167,7 +166,6 @@ impl Message {
         self.values(name).any(|value| value.eq_ignore_ascii_case(token))
     }
 
-    /// The body.
     pub fn body(&self) -> &[u8] {
         self.inner.bytes.get(self.inner.body..).unwrap_or_default()
     }
@@ -194,22 +192,18 @@ impl Message {
         &self.inner.bytes
     }
 
-    /// The Call-ID.
     pub fn call_id(&self) -> &str {
         self.header(Header::CallId).unwrap_or("")
     }
 
-    /// The CSeq.
     pub fn cseq(&self) -> &CSeq {
         &self.inner.cseq
     }
 
-    /// The From.
     pub fn from(&self) -> NameAddr<'_> {
         self.checked_addr(Header::From)
     }
 
-    /// The To.
     pub fn to(&self) -> NameAddr<'_> {
         self.checked_addr(Header::To)
     }
@@ -224,12 +218,12 @@ impl Message {
         self.text(self.inner.via)
     }
 
-    /// How many hops the message took.
+    /// The number of Via values.
     pub fn via_count(&self) -> usize {
         self.values(Header::Via).count()
     }
 
-    /// The contacts; values that are no address are left out.
+    /// The Contact values. Invalid ones are skipped.
     pub fn contacts(&self) -> Contacts<'_> {
         if self.values(Header::Contact).any(|value| value == "*") {
             return Contacts::Star;
@@ -242,7 +236,7 @@ impl Message {
         self.values(Header::Contact).find_map(|value| NameAddr::parse(value).ok())
     }
 
-    /// Expires in seconds; a value out of range counts as the largest, a broken one as absent.
+    /// Expires in seconds. An overflowing value saturates; an invalid one counts as absent.
     pub fn expires(&self) -> Option<u32> {
         self.header(Header::Expires).and_then(seconds)
     }
@@ -258,14 +252,14 @@ impl Message {
         self.values(name).filter_map(|value| NameAddr::parse(value).ok())
     }
 
-    /// This request with `received` and `rport` in its top Via, as RFC 3261 section 18.2.1 and RFC 3581 section 4 ask of
-    /// who receives it. Bytes are copied only when something is to be written.
+    /// Returns this request with `received` and `rport` in its top Via (RFC 3261 section 18.2.1, RFC 3581 section 4),
+    /// for NAT traversal. Copies the bytes only if they change.
     pub fn stamped(&self, source: SocketAddr) -> Self {
         edit::stamp(self, source)
     }
 
-    /// This message with another value in place of its top Via, for a flow node that sends what the owner of a
-    /// call made. A value with control characters is refused.
+    /// Returns this message with its top Via replaced, for a flow node that sends on behalf of a call's owner. A value
+    /// with control characters is rejected.
     pub fn with_top_via(&self, value: &str) -> Result<Self, ParseError> {
         edit::replace_top_via(self, value)
     }

@@ -1,7 +1,6 @@
 //! Request methods (RFC 3261 section 7.1 and its extensions).
 //!
-//! Methods are case-sensitive. One that we don't know is kept as it came, because a switch must be able to
-//! answer 501 or pass it on.
+//! Methods are case-sensitive. An unknown method is kept as received, so that it can be rejected with 501 or forwarded.
 
 use std::fmt;
 
@@ -62,7 +61,7 @@ impl Method {
         }
     }
 
-    /// The token as it stands on the wire.
+    /// The token as it appears on the wire.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Invite => "INVITE",

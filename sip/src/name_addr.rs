@@ -1,4 +1,4 @@
-//! `"Display" <uri>;params`: the value of From, To, Contact, Route and their kin (RFC 3261 section 20.10).
+//! `"Display" <uri>;params`: the value of From, To, Contact, Route and similar headers (RFC 3261 section 20.10).
 
 use std::borrow::Cow;
 use std::fmt;
@@ -17,7 +17,7 @@ pub struct NameAddr<'a> {
     pub params: Params<'a>,
 }
 
-/// Why a value is no address.
+/// The value is not a valid address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not an address")]
 pub struct NameAddrError;
@@ -82,7 +82,7 @@ impl<'a> NameAddr<'a> {
         self.params.get(name)
     }
 
-    /// The `expires` parameter of a Contact, in seconds; a value out of range counts as the largest.
+    /// The `expires` parameter of a Contact, in seconds. An overflowing value saturates.
     pub fn expires(&self) -> Option<u32> {
         self.param("expires").and_then(seconds)
     }
@@ -140,7 +140,7 @@ pub fn quote_display(name: &str) -> String {
     quoted
 }
 
-/// Delta seconds: digits only; what does not fit 32 bits is the largest value (RFC 4475 section 3.1.2.4).
+/// Parses delta-seconds: digits only, saturating at 32 bits (RFC 4475 section 3.1.2.4).
 pub(crate) fn seconds(text: &str) -> Option<u32> {
     let text = text.trim();
     if text.is_empty() || !text.bytes().all(|b| b.is_ascii_digit()) {

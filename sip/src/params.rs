@@ -1,8 +1,8 @@
-//! `;name=value` lists and comma lists, as they stand in header values and URIs.
+//! Parses `;name=value` parameter lists and comma-separated lists in header values and URIs.
 
 use memchr::{memchr, memchr2, memchr3};
 
-/// A list of `;name=value` parameters, still as text. Cheap to copy; each look is a walk.
+/// An unparsed list of `;name=value` parameters. It is cheap to copy; each lookup scans the text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Params<'a> {
     text: &'a str,
@@ -19,7 +19,6 @@ impl<'a> Params<'a> {
         self.text
     }
 
-    /// True when there is none.
     pub fn is_empty(&self) -> bool {
         self.text.bytes().all(|b| b == b';' || b.is_ascii_whitespace())
     }
@@ -47,7 +46,7 @@ impl<'a> Params<'a> {
     }
 }
 
-/// Takes the quotes off a quoted string; anything else comes back as it is.
+/// Removes the quotes from a quoted string, and returns any other value unchanged.
 pub(crate) fn unquote(value: &str) -> &str {
     value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or(value)
 }
@@ -86,7 +85,7 @@ impl<'a> Iterator for Split<'a> {
     }
 }
 
-/// Where `wanted` first stands outside of quotes and angle brackets.
+/// The first position of `wanted` outside quotes and angle brackets.
 pub(crate) fn find_outside(text: &str, wanted: u8) -> Option<usize> {
     let bytes = text.as_bytes();
     let mut at = 0_usize;
@@ -103,7 +102,7 @@ pub(crate) fn find_outside(text: &str, wanted: u8) -> Option<usize> {
     }
 }
 
-/// Where the quoted string ends that `inside` is the rest of.
+/// The position of the closing quote. `inside` starts after the opening quote.
 pub(crate) fn closing_quote(inside: &[u8]) -> Option<usize> {
     let mut at = 0_usize;
     loop {

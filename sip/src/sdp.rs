@@ -1,7 +1,7 @@
-//! Session descriptions (RFC 8866) and the offer/answer steps of a relay (RFC 3264).
+//! SDP (RFC 8866), and the offer/answer steps of a media relay (RFC 3264).
 //!
-//! The parser is tolerant (unknown lines are kept or skipped, order is hardly checked) and bounded. [`relay`] makes the
-//! description that we send out of the one that came from the other side.
+//! The parser is bounded and tolerant: unknown lines are kept or skipped, and order is hardly checked. [`relay`]
+//! derives the SDP for one leg from the SDP received on the other.
 
 pub mod crypto;
 mod media;
@@ -15,14 +15,14 @@ use std::fmt;
 
 pub use media::{Attribute, Codec, Direction, Media};
 
-/// Longest description, in bytes.
+/// The maximum SDP size, in bytes.
 pub const SDP_MAX: usize = 32_768;
-/// Most m-lines.
+/// The maximum number of m-lines.
 pub const MEDIA_MAX: usize = 16;
-/// Most lines in all.
+/// The maximum number of lines.
 pub const LINES_MAX: usize = 512;
 
-/// The time of a session without end.
+/// The `t=` value of an unbounded session.
 const UNBOUNDED: &str = "0 0";
 
 /// A session description.
@@ -44,7 +44,7 @@ pub struct Sdp {
     pub media: Vec<Media>,
 }
 
-/// `o=`: who made it, and which version it is.
+/// The `o=` line: the session's originator and version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
     /// The user; `-` for none.
@@ -64,7 +64,7 @@ pub struct Connection {
     pub address: String,
 }
 
-/// Why a text is no description.
+/// Why a text is not valid SDP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SdpError {
     /// Over [`SDP_MAX`], [`LINES_MAX`] or [`MEDIA_MAX`].
@@ -73,7 +73,7 @@ pub enum SdpError {
     /// A line without `x=`.
     #[error("bad SDP line")]
     Line,
-    /// Another version than 0.
+    /// The version is not 0.
     #[error("not SDP version 0")]
     Version,
     /// No `o=`, or a broken one.
@@ -88,12 +88,11 @@ pub enum SdpError {
 }
 
 impl Sdp {
-    /// Parses a description.
     pub fn parse(text: &str) -> Result<Self, SdpError> {
         parse::parse(text)
     }
 
-    /// An empty description of ours.
+    /// Creates an SDP without m-lines.
     pub fn new(session_id: u64, version: u64, address: &str) -> Self {
         Self {
             origin: Origin {
@@ -122,14 +121,14 @@ impl Sdp {
         (media.port != 0).then_some((connection.address.as_str(), media.port))
     }
 
-    /// The direction of a line: its own, else the session's, else both ways.
+    /// The direction of an m-line: its own attribute, else the session's, else `sendrecv`.
     pub fn direction(&self, media: &Media) -> Direction {
         let session = self.attributes.iter().rev().find_map(|a| Direction::parse(&a.name));
         media.own_direction().or(session).unwrap_or(Direction::SendRecv)
     }
 
-    /// True when the sender asks us not to send: its audio is `sendonly` or `inactive`, or points to `0.0.0.0`
-    /// (RFC 3264 section 8.4 and its older form).
+    /// True if this SDP puts the call on hold: its audio is `sendonly` or `inactive`, or has the address `0.0.0.0` (RFC
+    /// 3264 section 8.4 and its older form).
     pub fn is_hold(&self) -> bool {
         let Some(audio) = self.audio() else { return false };
         let nowhere = self.destination(audio).is_some_and(|(address, _)| matches!(address, "0.0.0.0" | "::"));

@@ -1,5 +1,5 @@
-//! Status codes. The vocabulary is `rsip`'s; the phrases are those of the RFCs that define the codes, because rsip
-//! writes its variant names ("BusyHere") on the wire.
+//! Reason phrases for status codes. The codes come from `rsip`; the phrases come from the RFCs, because rsip sends its
+//! variant names ("BusyHere").
 
 use rsip::StatusCode;
 
@@ -82,12 +82,12 @@ pub fn reason_phrase(status: u16) -> &'static str {
     }
 }
 
-/// What to call a code that no RFC of ours defines: the meaning of its class (RFC 3261 section 7.2).
+/// The phrase for an unknown code, by its class (RFC 3261 section 7.2).
 fn class_phrase(code: u16) -> &'static str {
     match code / 100 {
         // RFC 5626 section 11.5, which rsip doesn't know.
         _ if code == 430 => "Flow Failed",
-        // RFC 6665, which it knows and does not find.
+        // RFC 6665. rsip has a variant for 202, but does not map the code to it.
         _ if code == 202 => "Accepted",
         1 => "Session Progress",
         2 => "OK",

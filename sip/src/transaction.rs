@@ -1,11 +1,11 @@
 //! Transactions (RFC 3261 section 17 with the corrections of RFC 6026), without I/O.
 //!
-//! [`Table`] is the door: every message of a node goes in by [`Table::receive`], [`Table::send_request`] or
-//! [`Table::respond`], and what is to be done comes out of [`Table::poll_output`]. Behind it stand four machines of one
-//! shape, a file each.
+//! [`Table`] is the entry point: every message of a node enters through [`Table::receive`], [`Table::send_request`] or
+//! [`Table::respond`], and the resulting actions come from [`Table::poll_output`]. It owns four kinds of state machine
+//! with the same interface, one in each file.
 //!
-//! Not here: 2xx responses to INVITE are sent again, and acknowledged, by the transaction user (RFC 6026 section
-//! 7.1), so by the call; and no transaction is kept for an ACK to a 2xx.
+//! The transaction user, here the call, retransmits and acknowledges 2xx responses to INVITE (RFC 6026 section 7.1).
+//! The ACK for a 2xx has no transaction.
 
 mod client_invite;
 mod client_non_invite;
@@ -26,7 +26,7 @@ pub use table::{Gone, Limits, Output, Refusal, Table};
 
 /// Where messages come from and go to: a flow or an address.
 pub trait Peer: Clone + Eq + std::hash::Hash {
-    /// True when the transport below loses nothing (TCP, TLS, WebSocket): nothing is sent twice then.
+    /// True for a reliable transport (TCP, TLS, WebSocket), on which transactions do not retransmit.
     fn is_reliable(&self) -> bool;
 }
 

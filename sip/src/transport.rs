@@ -1,31 +1,27 @@
-//! The transports of SIP, and what tells one from another.
+//! SIP transports (UDP, TCP, TLS, WebSocket), with their names and properties.
 
 use std::fmt;
 
-/// How a message is carried.
+/// A SIP transport.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Transport {
-    /// Datagrams.
     Udp,
-    /// A stream.
     Tcp,
-    /// A stream that nobody else can read.
     Tls,
     /// A WebSocket (RFC 7118).
     Ws,
-    /// A WebSocket that nobody else can read.
+    /// A WebSocket over TLS.
     Wss,
 }
 
-/// What there is to know of a transport.
+/// The properties of a transport.
 struct Row {
-    /// In a Via.
+    /// The name in a Via.
     via: &'static str,
-    /// As the `transport` of a URI: a WebSocket is one, whoever can read it (RFC 7118 section 5.2.1).
+    /// The `transport` parameter of a URI, which is `ws` with or without TLS (RFC 7118 section 5.2.1).
     uri: &'static str,
-    /// In figures.
+    /// The metric label.
     label: &'static str,
-    /// It loses, doubles and reorders nothing.
     is_reliable: bool,
 }
 
@@ -50,12 +46,12 @@ impl Transport {
         self.row().uri
     }
 
-    /// The name in figures.
+    /// The name in metric labels.
     pub const fn label(self) -> &'static str {
         self.row().label
     }
 
-    /// Whether it loses, doubles and reorders nothing, so that transactions need not repeat.
+    /// Whether delivery is reliable, so that transactions need not retransmit.
     pub const fn is_reliable(self) -> bool {
         self.row().is_reliable
     }

@@ -23,7 +23,6 @@ pub enum Scheme {
 /// A parsed URI, borrowed from its text. Escapes stay until a method resolves them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Uri<'a> {
-    /// The scheme.
     pub scheme: Scheme,
     /// The user part as written (for `tel` the number), with its own `;` parameters if it has some.
     pub user: Option<&'a str>,
@@ -35,26 +34,26 @@ pub struct Uri<'a> {
     pub port: Option<u16>,
     /// The URI parameters.
     pub params: Params<'a>,
-    /// What follows `?`, as written.
+    /// The text after `?`, as written.
     pub headers: &'a str,
 }
 
-/// Why a text is no URI that we know.
+/// Why a text is not a supported URI.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UriError {
     /// Longer than [`URI_MAX`].
     #[error("URI too long")]
     TooLong,
-    /// Another scheme than sip, sips, tel: answered by 416.
+    /// The scheme is not sip, sips or tel. Such a request gets 416.
     #[error("unknown URI scheme")]
     Scheme,
-    /// A character that can't stand in a URI, or a broken escape.
+    /// An invalid character or escape.
     #[error("bad character in URI")]
     Character,
     /// No host, or a broken one.
     #[error("bad host in URI")]
     Host,
-    /// A `tel` number that is none.
+    /// An invalid `tel` number.
     #[error("bad number in URI")]
     Number,
 }
@@ -115,9 +114,9 @@ impl<'a> Uri<'a> {
         self.user.map(unescape)
     }
 
-    /// What is dialled: the user before its own parameters (`+1234` of `+1234;phone-context=x`), escapes resolved, and of a
-    /// telephone number the digits alone (RFC 3966 section 3: `+44-20-7586` is `+44207586`; address books write blanks too, and the `(0)`
-    /// that is dialled at home alone).
+    /// The dialled string: the unescaped user part without its parameters (`+1234` for `+1234;phone-context=x`). Visual
+    /// separators are removed from a telephone number (RFC 3966 section 3: `+44-20-7586` becomes `+44207586`), as are
+    /// the spaces and the national prefix `(0)` that address books add.
     pub fn number(&self) -> Option<Cow<'a, str>> {
         let user = unescape(split_at(self.user?, ';').0);
         let is_separator = |c: char| matches!(c, '-' | '.' | '(' | ')' | ' ' | '/');
@@ -150,7 +149,7 @@ impl<'a> Uri<'a> {
         unbracketed(self.host).parse().ok()
     }
 
-    /// RFC 3261 section 19.1.4: are these two the same address?
+    /// Compares two URIs by the rules of RFC 3261 section 19.1.4.
     pub fn is_same(&self, other: &Uri<'_>) -> bool {
         self.scheme == other.scheme
             && same_opt(self.user, other.user)
@@ -206,7 +205,7 @@ pub fn sip_uri(user: Option<&str>, host: &str, port: Option<u16>) -> String {
     }
 }
 
-/// Escapes what can't stand in a user part (RFC 3261 section 25.1).
+/// Escapes the characters that are not allowed in a user part (RFC 3261 section 25.1).
 pub fn escape_user(user: &str) -> Cow<'_, str> {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b"-_.!~*'()&=+$,;?/".contains(&b);
     if user.bytes().all(plain) {

@@ -28,15 +28,15 @@ pub struct Via<'a> {
 /// The `rport` parameter of RFC 3581.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rport {
-    /// Not there: the answer goes to the port of sent-by.
+    /// Responses go to the port of sent-by.
     Absent,
-    /// There without a value: the client asks for it.
+    /// Present without a value: the client requests symmetric response routing.
     Asked,
     /// Filled in by a server.
     Port(u16),
 }
 
-/// Why a value is no Via.
+/// The value is not a valid Via.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a Via")]
 pub struct ViaError;
@@ -75,7 +75,7 @@ impl<'a> Via<'a> {
         Ok(())
     }
 
-    /// True for a branch of RFC 3261; older ones name no transaction.
+    /// True for an RFC 3261 branch. Older branches do not identify a transaction.
     pub fn has_magic_cookie(&self) -> bool {
         self.branch.is_some_and(|b| {
             b.len() > MAGIC_COOKIE.len()
@@ -88,8 +88,9 @@ impl<'a> Via<'a> {
         !self.transport.eq_ignore_ascii_case("UDP")
     }
 
-    /// Where the response to a datagram from `source` goes (RFC 3261 section 18.2.2, RFC 3581 section 4): always to
-    /// the address it came from, and to its port too when the client asked for that; else to the port of sent-by.
+    /// Where to send the response to a datagram from `source` (RFC 3261 section 18.2.2, RFC 3581 section 4). The
+    /// address is always the source's. The port is the source's with `rport`, which traverses NAT, and that of sent-by
+    /// otherwise.
     pub fn response_address(&self, source: SocketAddr) -> SocketAddr {
         match self.rport {
             Rport::Absent => SocketAddr::new(source.ip(), self.port.unwrap_or(5060)),

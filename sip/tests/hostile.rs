@@ -1,4 +1,4 @@
-//! Mutated and random input: nothing panics, nothing grows without bound, and what is accepted can be used.
+//! Fuzz tests with mutated and random input: nothing panics, memory stays bounded, and accepted input is usable.
 #![cfg(test)]
 
 use bytes::Bytes;
@@ -24,7 +24,7 @@ const SDP: &str = "v=0\r\no=- 1 2 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\
 const CREDENTIALS: &str = "Digest username=\"101\", realm=\"r\", nonce=\"n\", uri=\"sip:r\", response=\"00\", \
     algorithm=MD5, cnonce=\"c\", nc=00000001, qop=\"auth,auth-int\", opaque=\"a\\\"b\"";
 
-/// One change to a text of bytes.
+/// One mutation of a byte string.
 #[derive(Clone, Debug)]
 enum Edit {
     Set(prop::sample::Index, u8),
@@ -99,9 +99,9 @@ fn lines(message: &Message) -> Vec<String> {
     message.all_headers().map(|(name, value)| format!("{name}: {value}")).collect()
 }
 
-/// Asks a message everything that it can be asked.
+/// Calls every accessor of a message.
 fn use_up(message: &Message) {
-    let again = Message::parse(message.bytes().clone()).expect("what was read once is read again");
+    let again = Message::parse(message.bytes().clone()).expect("a parsed message parses again");
     assert_eq!(lines(&again), lines(message));
     let (from, to, via) = (message.from(), message.to(), message.via_top());
     let _ = (from.tag(), to.display_text(), to.parse_uri(), via.has_magic_cookie(), message.contacts());
@@ -128,7 +128,7 @@ impl Peer for Flow {
     }
 }
 
-/// What happens to a table of transactions.
+/// An operation on a transaction table.
 #[derive(Clone, Debug)]
 enum Step {
     Receive(&'static str, u8, bool),
@@ -162,12 +162,12 @@ fn request(method: &str, branch: u8) -> Message {
     Message::parse(text.into()).unwrap()
 }
 
-/// Polls everything; each transaction asked and told is kept for later steps.
+/// Polls all outputs, and keeps the sent and received requests for later steps.
 fn drain(table: &mut Table<Flow>, asked: &mut Vec<Message>, told: &mut Vec<Message>) {
     while let Some(output) = table.poll_output() {
         match output {
             Output::Send { bytes, .. } => {
-                let sent = Message::parse(bytes).expect("we send only messages");
+                let sent = Message::parse(bytes).expect("every sent message parses");
                 if sent.is_request() {
                     asked.push(sent);
                 }
@@ -189,9 +189,9 @@ proptest! {
             Err(error) => {
                 let source = "192.0.2.1:5060".parse().unwrap();
                 if let Some(answer) = refuse_malformed(&bytes, error, source, "Tandem") {
-                    prop_assert!(answer.len() <= bytes.len() + 300, "an answer is no amplifier");
-                    let text = std::str::from_utf8(&answer).expect("an answer is text");
-                    prop_assert_eq!(text.matches("\r\n\r\n").count(), 1, "nobody writes our headers: {}", text);
+                    prop_assert!(answer.len() <= bytes.len() + 300, "the response must not amplify traffic");
+                    let text = std::str::from_utf8(&answer).expect("the response is UTF-8");
+                    prop_assert_eq!(text.matches("\r\n\r\n").count(), 1, "header injection: {}", text);
                 }
             }
         }
@@ -318,7 +318,7 @@ proptest! {
             prop_assert!(table.len() <= 12);
             prop_assert!(table.poll_timeout().is_none_or(|at| at > now));
         }
-        // Invites that are never answered have no time limit of their own: the call ends them.
+        // An unanswered INVITE has no timeout of its own: the call ends it.
         for request in &told {
             let response = ResponseBuilder::to(request, 500, "t").build().unwrap();
             let _ = table.respond(now, &tandem_sip::transaction::ServerKey::of(request), response);

@@ -1,4 +1,4 @@
-//! Where rsip is right, it and we must read the same: messages made by its types, and messages made by our builders.
+//! Differential tests against rsip: each side must parse the other's messages to the same values.
 #![cfg(test)]
 
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! Torture messages after RFC 4475 and RFC 5118, each a file of our own writing in `tests/data/sip`.
+//! Torture tests modelled on RFC 4475 and RFC 5118. The messages in `tests/data/sip` were written for this project.
 #![cfg(test)]
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Building requests, with the two that are made from an INVITE.
+//! Builds requests, including the ACK and CANCEL that are derived from an INVITE.
 
 use bytes::Bytes;
 
@@ -7,7 +7,7 @@ use crate::header::Header;
 use crate::message::Message;
 use crate::method::Method;
 
-/// Builds a request. Headers stand in the order of the calls; CSeq carries the method by itself.
+/// Builds a request. Headers appear in the order in which they are added; CSeq gets the method automatically.
 #[derive(Clone, Debug)]
 pub struct RequestBuilder {
     draft: Draft,
@@ -17,7 +17,7 @@ pub struct RequestBuilder {
 }
 
 impl RequestBuilder {
-    /// Begins with the request line.
+    /// Starts with the request line.
     pub fn new(method: Method, uri: &str) -> Self {
         let mut draft = Draft::new(&[method.as_str(), " ", uri, " SIP/2.0"]);
         draft.injected |= uri.bytes().any(|b| b == b' ') || uri.is_empty();
@@ -39,7 +39,7 @@ impl RequestBuilder {
         self
     }
 
-    /// Adds Max-Forwards; without a call it is 70.
+    /// Adds Max-Forwards. The default is 70.
     pub fn max_forwards(mut self, hops: u8) -> Self {
         self.draft.header(Header::MaxForwards, &[&hops.to_string()]);
         self.max_forwards = true;
@@ -67,7 +67,7 @@ impl RequestBuilder {
         self
     }
 
-    /// Adds Content-Length and gives the message.
+    /// Adds Content-Length and returns the message.
     pub fn build(mut self) -> Result<Message, BuildError> {
         if !self.max_forwards {
             self.draft.header(Header::MaxForwards, &["70"]);

@@ -8,8 +8,8 @@ use crate::message::Message;
 use crate::method::Method;
 use crate::status::reason_phrase;
 
-/// Builds a response: Via, From, To, Call-ID and CSeq of the request, and its Record-Route where the response may
-/// make a dialog (RFC 3261 sections 8.2.6.2 and 12.1.1).
+/// Builds a response. Copies the request's Via, From, To, Call-ID and CSeq, and its Record-Route if the response can
+/// create a dialog (RFC 3261 sections 8.2.6.2 and 12.1.1).
 #[derive(Clone, Debug)]
 pub struct ResponseBuilder {
     draft: Draft,
@@ -17,13 +17,13 @@ pub struct ResponseBuilder {
 }
 
 impl ResponseBuilder {
-    /// Begins a response with the usual reason phrase. The To-tag is added when the request has none; pass `""` for
-    /// a 100, which needs none.
+    /// Starts a response with the standard reason phrase. The To tag is added if the request has none; pass `""` for a
+    /// 100, which needs none.
     pub fn to(request: &Message, status: u16, to_tag: &str) -> Self {
         Self::with_reason(request, status, reason_phrase(status), to_tag)
     }
 
-    /// The same with a reason phrase of one's own.
+    /// Like [`ResponseBuilder::to`], with a custom reason phrase.
     pub fn with_reason(request: &Message, status: u16, reason: &str, to_tag: &str) -> Self {
         let mut draft = Draft::new(&["SIP/2.0 ", &status.to_string(), " ", reason]);
         for via in request.headers(Header::Via) {
@@ -65,7 +65,7 @@ impl ResponseBuilder {
         self
     }
 
-    /// Adds Content-Length and gives the message.
+    /// Adds Content-Length and returns the message.
     pub fn build(self) -> Result<Message, BuildError> {
         self.draft.finish(&self.body)
     }

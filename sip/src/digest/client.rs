@@ -1,45 +1,42 @@
-//! The asking side: for trunks, tests and load programs.
+//! The client side of digest authentication, for trunks, tests and load generators.
 
 use super::credentials::Fields;
 use super::{Algorithm, response};
 
-/// A challenge that came in a 401 or 407.
+/// A challenge from a 401 or 407.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerChallenge<'a> {
-    /// The realm.
     pub realm: &'a str,
-    /// The nonce.
     pub nonce: &'a str,
-    /// The hash; MD5 when none is named.
+    /// MD5 if the challenge names none.
     pub algorithm: Algorithm,
-    /// To be sent back as it came.
+    /// Must be returned unchanged.
     pub opaque: Option<&'a str>,
-    /// True when only the nonce was too old.
+    /// The credentials were rejected only because the nonce had expired.
     pub stale: bool,
-    /// Whether the answer counts its uses (`qop=auth`); older servers know no such thing (RFC 2069).
+    /// Whether the response uses `qop=auth` with a nonce count. RFC 2069 servers do not support that.
     pub counts: bool,
 }
 
-/// Why a challenge can't be answered.
+/// The challenge is malformed or unsupported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no digest challenge that we can answer")]
+#[error("malformed or unsupported digest challenge")]
 pub struct ChallengeError;
 
-/// Who answers, and with what freshness.
+/// The client's inputs to a digest response.
 #[derive(Clone, Copy, Debug)]
 pub struct ClientAnswer<'a> {
-    /// The user.
     pub username: &'a str,
     /// HA1 by the challenge's algorithm, lowercase hex.
     pub ha1: &'a str,
-    /// A random value of the client.
+    /// A random value that the client chooses.
     pub cnonce: &'a str,
     /// How often this nonce has been used, from 1.
     pub nc: u32,
 }
 
 impl<'a> ServerChallenge<'a> {
-    /// Parses one header value. A challenge that wants the body proved as well (`auth-int` alone) is not answered.
+    /// Parses one header value. A challenge that offers only `qop=auth-int` is rejected.
     pub fn parse(value: &'a str) -> Result<Self, ChallengeError> {
         let fields = Fields::parse(value).ok_or(ChallengeError)?;
         let optional = |name| fields.optional(name).map_err(|_| ChallengeError);

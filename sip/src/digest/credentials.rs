@@ -1,68 +1,61 @@
-//! What a phone sends in Authorization, and whether it knows the password.
+//! Parses and verifies the digest credentials in an Authorization header.
 
 use subtle::ConstantTimeEq;
 
 use super::{Algorithm, response};
 use crate::params::{Split, unquote};
 
-/// Longest header value that is read, in bytes.
+/// The maximum length of the header value, in bytes.
 const VALUE_MAX: usize = 4096;
 
 /// The parameters of an Authorization or Proxy-Authorization header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Credentials<'a> {
-    /// Who claims to ask.
     pub username: &'a str,
-    /// The realm it answers for.
     pub realm: &'a str,
-    /// The nonce it answers to.
     pub nonce: &'a str,
-    /// The URI it signed.
+    /// The URI that the digest covers.
     pub uri: &'a str,
-    /// Its proof.
+    /// The digest.
     pub response: &'a str,
-    /// Its hash; MD5 when it names none.
+    /// MD5 if the header names none.
     pub algorithm: Algorithm,
-    /// Its own nonce.
     pub cnonce: &'a str,
-    /// How often it used this nonce: eight hex digits, as written.
+    /// The nonce count: eight hex digits, as written.
     pub nc: &'a str,
 }
 
-/// Why a header holds no credentials that we can check.
+/// Why a header has no credentials that can be verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CredentialsError {
-    /// Another scheme than Digest.
-    #[error("not Digest")]
+    /// The scheme is not Digest.
+    #[error("authentication scheme is not Digest")]
     Scheme,
-    /// A parameter is missing, empty or there twice.
+    /// A parameter is missing, empty or repeated.
     #[error("missing or repeated {0}")]
     Parameter(&'static str),
-    /// A hash that we did not offer.
+    /// The algorithm is not one that Tandem offers.
     #[error("unknown algorithm")]
     Algorithm,
-    /// Another quality of protection than `auth`; without any, replays could not be told.
+    /// `qop` is missing or is not `auth`. Replays cannot be detected without it.
     #[error("qop is not auth")]
     Qop,
 }
 
-/// What is kept of a password: HA1 by each algorithm, lowercase hex.
+/// The stored form of a password: HA1 for each algorithm, in lowercase hex.
 #[derive(Clone, Copy, Debug)]
 pub struct StoredHa1<'a> {
-    /// By MD5; `None` where the operator forbids MD5.
+    /// `None` if the operator forbids MD5.
     pub md5: Option<&'a str>,
-    /// By SHA-256.
     pub sha256: Option<&'a str>,
 }
 
-/// Whether a proof holds.
+/// The result of verifying a digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The sender knows the password.
     Right,
-    /// It does not.
     Wrong,
-    /// There is no HA1 for the algorithm it chose.
+    /// No HA1 is stored for the algorithm that the client chose.
     NoSecret,
 }
 
@@ -89,13 +82,13 @@ impl<'a> Credentials<'a> {
         })
     }
 
-    /// The use count of the nonce, for the caller's replay check.
+    /// The nonce count, for the caller's replay check.
     pub fn nonce_count(&self) -> Option<u32> {
         u32::from_str_radix(self.nc, 16).ok().filter(|_| self.nc.len() == 8)
     }
 
-    /// Checks the proof for a request's method, in time that doesn't depend on where it is wrong. Nonce, realm,
-    /// user and URI are the caller's to check.
+    /// Verifies the digest for a request's method in constant time. The caller must check the nonce, realm, user and
+    /// URI.
     pub fn verify(&self, method: &str, stored: StoredHa1<'_>) -> Verdict {
         let ha1 = match self.algorithm {
             Algorithm::Sha256 => stored.sha256,

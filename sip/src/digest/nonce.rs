@@ -1,6 +1,6 @@
-//! Nonces that need no memory: the time they were made, a salt that tells those of one moment apart, and a keyed hash over
-//! both, the realm and the host that was asked. A nonce from another host is worth nothing: neither may who listens in use a phone's
-//! proof, nor may who forges senders have somebody else blamed for wrong passwords.
+//! Stateless nonces: a timestamp, a salt that makes simultaneous nonces distinct, and an HMAC over both, the realm and
+//! the challenged host. A nonce is invalid from any other host, so an eavesdropper cannot replay a phone's credentials
+//! and a spoofed source address cannot get another host blamed for failed logins.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -18,17 +18,17 @@ const PROOF_DIGITS: usize = 32;
 #[derive(Clone)]
 pub struct NonceKey([u8; 32]);
 
-/// What a nonce that came back is worth.
+/// The result of checking a nonce.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NonceState {
-    /// Ours and young enough.
+    /// Authentic and not expired.
     Fresh {
-        /// When it was made.
+        /// When it was issued.
         made_ms: u64,
     },
-    /// Ours but too old (or from a clock far ahead): ask again with `stale=true`.
+    /// Authentic, but expired or from a clock that is far ahead: challenge again with `stale=true`.
     Stale,
-    /// Not ours.
+    /// Not issued with this key for this realm and host.
     Forged,
 }
 
@@ -38,19 +38,21 @@ impl NonceKey {
         Self(key)
     }
 
-    /// A nonce for this realm and host, made at `now_ms` (any clock that the checking nodes share); `salt` is another one each time.
+    /// Issues a nonce for this realm and host. `now_ms` is from any clock that the verifying nodes share; `salt` must
+    /// differ each time.
     pub fn issue(&self, to: (&str, IpAddr), now_ms: u64, salt: u64) -> String {
         let made = format!("{now_ms:0TIME_DIGITS$x}{salt:0SALT_DIGITS$x}");
         let proof = self.proof(to, &made);
         made + proof.get(..PROOF_DIGITS).unwrap_or_default()
     }
 
-    /// The salt with which a nonce of ours was made.
+    /// The salt in a nonce that Tandem issued.
     pub fn salt_of(nonce: &str) -> Option<u64> {
         u64::from_str_radix(nonce.get(TIME_DIGITS..TIME_DIGITS + SALT_DIGITS)?, 16).ok()
     }
 
-    /// Judges a nonce that came back from this host. One from up to `lifetime_ms` ahead is fresh, because nodes' clocks differ a little.
+    /// Checks a nonce received from this host. A timestamp up to `lifetime_ms` in the future is fresh, to allow for
+    /// clock skew between nodes.
     pub fn check(&self, to: (&str, IpAddr), nonce: &str, now_ms: u64, lifetime_ms: u64) -> NonceState {
         let Some((made, proof)) = nonce.split_at_checked(TIME_DIGITS + SALT_DIGITS) else {
             return NonceState::Forged;

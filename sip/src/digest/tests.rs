@@ -9,7 +9,7 @@ const PASSWORD: &str = "Circle of Life";
 const NONCE: &str = "7ypf/xlj9XXwfDPEoM4URrv/xwf94BcCAzFZH4GiTo0v";
 const CNONCE: &str = "f2/wE4q74E6zIJEtWaHKaf5wv/H5QzzpXusqGemxURZJ";
 
-/// For whom the nonces below are made.
+/// The realm and host for which the test nonces are issued.
 const ACME: (&str, IpAddr) = ("acme.example", IpAddr::V4(std::net::Ipv4Addr::new(192, 0, 2, 1)));
 
 fn header(algorithm: &str, response: &str) -> String {
@@ -100,7 +100,7 @@ fn a_nonce_is_fresh_then_stale_and_nobody_else_can_make_it() {
     assert_eq!(key.check(ACME, &nonce, 160_001, 60_000), NonceState::Stale);
     assert_eq!(key.check(("globex.example", ACME.1), &nonce, 100_000, 60_000), NonceState::Forged);
     assert_eq!(NonceKey::new([8; 32]).check(ACME, &nonce, 100_000, 60_000), NonceState::Forged);
-    assert_ne!(nonce, key.issue(ACME, 100_000, 2), "those of one moment differ");
+    assert_ne!(nonce, key.issue(ACME, 100_000, 2), "nonces issued at the same time differ");
     let later = nonce.replacen("186a0", "186a1", 1);
     assert_eq!(key.check(ACME, &later, 100_000, 60_000), NonceState::Forged);
     for text in ["", "x", &nonce[1..], &"ä".repeat(32), &"0".repeat(64)] {

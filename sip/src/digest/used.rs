@@ -1,29 +1,30 @@
-//! Which uses of nonces have been seen (RFC 7616 section 3.4, `nc`), in bounded memory.
+//! Digest replay protection: tracks the nonce counts that have been seen (RFC 7616 section 3.4, `nc`), in bounded
+//! memory.
 //!
-//! A nonce itself needs no memory; what is kept here is one small window for each nonce with which somebody proved a
-//! password. Windows go when their nonce is stale anyway. When there are too many the oldest goes early, and with it every
-//! nonce that is as old and not known here: those are asked anew, so that nothing forgotten can be repeated.
+//! There is one small window for each nonce that a user has authenticated with. A window is dropped when its nonce
+//! expires. If there are too many, the oldest is evicted, and every unknown nonce of that age or older is challenged
+//! again, so an evicted nonce cannot be replayed.
 
 use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-/// Uses behind the latest one that are still told apart: requests may overtake each other on their way.
+/// The size of the replay window behind the highest nonce count. Requests may be reordered in transit.
 const WINDOW: u32 = 64;
 
-/// A nonce with the user who answered it: by the time it was made, then by a hash of both.
+/// Identifies a nonce and its user: the issue time, then a hash of both.
 type Used = (u64, [u8; 16]);
 
-/// The nonces that were answered here.
+/// The nonces that have been used at this node.
 #[derive(Debug)]
 pub struct UsedNonces {
     windows: BTreeMap<Used, Window>,
     windows_max: usize,
-    /// Nonces made before this and not known here are not taken.
+    /// Unknown nonces that were issued before this time are rejected.
     floor_ms: u64,
 }
 
-/// The uses of one nonce: bit `n` is the use `n` before the latest.
+/// The counts seen for one nonce: bit `n` stands for `latest - n`.
 #[derive(Debug, Clone, Copy, Default)]
 struct Window {
     latest: u32,
@@ -31,14 +32,14 @@ struct Window {
 }
 
 impl UsedNonces {
-    /// Nothing is known of nonces made before `now_ms`, so those are not taken; at most `windows_max` (and one) are known
-    /// at a time.
+    /// Rejects nonces issued before `now_ms`, whose history is unknown. Tracks at most `windows_max` nonces at a time,
+    /// but at least one.
     pub fn since(now_ms: u64, windows_max: usize) -> Self {
         Self { windows: BTreeMap::new(), windows_max, floor_ms: now_ms }
     }
 
-    /// Takes the `nc`-th use of a nonce by a user who has proved the password; false when it was taken before, or when
-    /// that is not known. `stale_before_ms` is the making time below which nonces are refused anyway.
+    /// Accepts nonce count `nc` from an authenticated user. Returns false if it was used before, or if that is unknown.
+    /// Nonces issued before `stale_before_ms` are rejected as stale anyway.
     pub fn take(&mut self, stale_before_ms: u64, made_ms: u64, nonce: &str, user: &str, nc: u32) -> bool {
         self.forget_before(stale_before_ms);
         let used = (made_ms, digest(nonce, user));
@@ -60,12 +61,11 @@ impl UsedNonces {
         }
     }
 
-    /// How many nonces are known.
+    /// The number of tracked nonces.
     pub fn len(&self) -> usize {
         self.windows.len()
     }
 
-    /// True when none is.
     pub fn is_empty(&self) -> bool {
         self.windows.is_empty()
     }
@@ -86,7 +86,7 @@ impl Window {
     }
 }
 
-/// The user too, so that nobody uses up what another was asked with.
+/// The hash includes the user, so one user cannot consume another's nonce counts.
 fn digest(nonce: &str, user: &str) -> [u8; 16] {
     let hash = Sha256::new().chain_update(nonce).chain_update(":").chain_update(user).finalize();
     let mut short = [0; 16];
@@ -113,7 +113,7 @@ mod tests {
         assert_eq!(
             [taken(70), taken(6), taken(7), taken(7)],
             [true, false, true, false],
-            "behind the window: not known"
+            "a count behind the window is rejected"
         );
         assert_eq!([taken(0), taken(u32::MAX), taken(u32::MAX), taken(70)], [false, true, false, false]);
     }
@@ -147,7 +147,7 @@ mod tests {
         assert!(take(&mut used, 5, "a", 1) && take(&mut used, 6, "b", 1) && take(&mut used, 7, "c", 1));
         assert_eq!(used.len(), 2);
         assert!(!take(&mut used, 5, "a", 1), "forgotten");
-        assert!(!take(&mut used, 5, "d", 1), "as old as what was forgotten");
-        assert!(take(&mut used, 6, "b", 2) && take(&mut used, 8, "e", 1), "known, and younger");
+        assert!(!take(&mut used, 5, "d", 1), "as old as the evicted nonce");
+        assert!(take(&mut used, 6, "b", 2) && take(&mut used, 8, "e", 1), "a tracked nonce and a newer one are accepted");
     }
 }

@@ -1,4 +1,4 @@
-//! Changing the top Via of a message: the only edit that is done in place of building anew.
+//! Edits a message's top Via. This is the only change that is made without rebuilding the message.
 
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -52,7 +52,7 @@ fn is_param(item: &str, name: &str) -> bool {
     item.split('=').next().is_some_and(|n| n.trim().eq_ignore_ascii_case(name))
 }
 
-/// Puts `value` where the top Via stands and moves everything behind it, without scanning again.
+/// Replaces the top Via with `value` and shifts all later spans, without parsing again.
 fn splice_top_via(message: &Message, value: &str) -> Message {
     let bytes = message.bytes();
     let Range { start, end } = message.via_span();

@@ -1,5 +1,5 @@
-//! The answer to a request that can't be read, made of the parts that can be (RFC 3261 section 8.2.7: without a
-//! transaction).
+//! Builds a stateless error response (RFC 3261 section 8.2.7) to a malformed request, from the parts that can be
+//! parsed.
 
 use std::net::SocketAddr;
 
@@ -13,12 +13,12 @@ use crate::name_addr::NameAddr;
 use crate::params::Split;
 use crate::via::Via;
 
-/// Our tag where the To has none: the same for every repeat, because nothing is remembered.
+/// The To tag for a request that has none. It is constant, so retransmissions get the same tag without state.
 const TAG: &str = "malformed";
 
-/// 400 (505 for another version of SIP) to bytes that [`super::Message::parse`] refused with `error`. `None` when there is
-/// nobody to answer: a response, an ACK, no SIP at all, headers that can't be told apart, or no Via and CSeq by which its
-/// sender would know the answer. The answer is about as long as the request.
+/// Builds a 400 (505 for another SIP version) for bytes that [`super::Message::parse`] rejected with `error`. Returns
+/// `None` for a response, an ACK, non-SIP data, headers that cannot be split into lines, or a request without the Via
+/// and CSeq needed to match a response. The response is about as long as the request.
 pub fn refuse_malformed(
     bytes: &Bytes,
     error: ParseError,
@@ -49,7 +49,7 @@ pub fn refuse_malformed(
     Some(answer.into())
 }
 
-/// A header section whose lines can be told apart.
+/// A header section that could be split into lines.
 struct Readable {
     bytes: Bytes,
     head: Head,
@@ -65,7 +65,7 @@ impl Readable {
         lines.map(|line| self.text(line.value.range()))
     }
 
-    /// A request of SIP other than ACK, by its start line and by its CSeq.
+    /// Whether this is a SIP request other than ACK, judging by both its start line and its CSeq.
     fn may_be_answered(&self) -> bool {
         let start = self.text(self.head.start_line.clone());
         let Some((method, rest)) = start.split_once(' ') else { return false };
@@ -75,7 +75,7 @@ impl Readable {
         is_request && method != "ACK" && !cseq.trim_end().ends_with("ACK")
     }
 
-    /// The first Via line, whose first value says where the answer belongs.
+    /// The first Via line, with `received` and `rport` added to its first value.
     fn top_via_line(&self, source: SocketAddr) -> Option<String> {
         let line = self.values(Id::Via).next()?;
         let top = Split::new(line, b',').next()?;

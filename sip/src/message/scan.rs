@@ -1,4 +1,4 @@
-//! The scanner: one walk over the bytes, bounded, no copy in the usual case.
+//! The message parser: one bounded pass over the bytes, without copying in the usual case.
 
 use std::ops::Range;
 
@@ -12,13 +12,13 @@ use crate::name_addr::NameAddr;
 use crate::params::Split;
 use crate::via::Via;
 
-/// Why bytes are no message. Who sends such things hears it only where [`super::refuse_malformed`] can say it.
+/// Why bytes are not a valid SIP message. [`super::refuse_malformed`] puts the error text into its reason phrase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ParseError {
     /// Only line ends: a keep-alive (RFC 5626 section 4.4.1).
     #[error("empty: a keep-alive")]
     Empty,
-    /// Longer than [`MESSAGE_MAX`], or more body than that.
+    /// The message or its body is longer than [`MESSAGE_MAX`].
     #[error("message too long")]
     TooLong,
     /// A header longer than [`LINE_MAX`].
@@ -27,13 +27,13 @@ pub enum ParseError {
     /// More than [`HEADERS_MAX`] header lines.
     #[error("too many headers")]
     TooManyHeaders,
-    /// The headers do not end, or Content-Length is more than what is there.
+    /// The headers do not end, or Content-Length exceeds the available bytes.
     #[error("message cut off")]
     Truncated,
     /// The first line is neither a request line nor a status line.
     #[error("bad start line")]
     StartLine,
-    /// Another version than SIP/2.0.
+    /// The version is not SIP/2.0.
     #[error("not SIP/2.0")]
     Version,
     /// A line without a name and a colon, a bare CR or a NUL.
@@ -42,10 +42,10 @@ pub enum ParseError {
     /// One of Via, From, To, Call-ID, CSeq is missing.
     #[error("missing {0}")]
     Missing(&'static str),
-    /// One of the headers that exist once is there twice.
+    /// A header that may appear only once is repeated.
     #[error("more than one {0}")]
     Repeated(&'static str),
-    /// One of them has no meaning, or CSeq and the request disagree.
+    /// A mandatory header is invalid, or the CSeq method differs from the request's.
     #[error("bad {0}")]
     Invalid(&'static str),
 }
@@ -70,7 +70,7 @@ pub(super) fn scan(bytes: Bytes) -> Result<Inner, ParseError> {
     finish(inner, start.0)
 }
 
-/// What the first walk finds: the lines, and whether the text must be copied to be cleaned.
+/// The result of the first pass: the header lines, and the folds that require a copy.
 pub(super) struct Head {
     pub(super) start_line: Range<usize>,
     pub(super) lines: Vec<Line>,
@@ -128,13 +128,13 @@ impl Head {
     }
 }
 
-/// How many header lines a message may have: so that the index, which lives as long as the message, has no room to spare.
+/// Counts the header lines, so that the index, which lives as long as the message, has no spare capacity.
 fn lines_of(bytes: &[u8]) -> usize {
     let head = memchr::memmem::find(bytes, b"\r\n\r\n").and_then(|end| bytes.get(..end)).unwrap_or(bytes);
     memchr::memchr_iter(b'\n', head).take(HEADERS_MAX).count()
 }
 
-/// The next line without its end, and where the one after it begins. A lone LF ends a line too.
+/// The next line without its line ending, and the offset of the following line. A lone LF also ends a line.
 fn line(bytes: &[u8], at: usize) -> Result<(Range<usize>, usize), ParseError> {
     let rest = bytes.get(at..).unwrap_or_default();
     let window = rest.get(..LINE_MAX).unwrap_or(rest);
@@ -155,13 +155,13 @@ fn trimmed(start: usize, text: &[u8]) -> Span {
     Span::new(start, start.saturating_add(text.trim_ascii().len()))
 }
 
-/// The same bytes cut at Content-Length; when lines are folded or the head is not UTF-8, a copy of the same length
-/// in which every line is one line and all text is text.
+/// Truncates the bytes at Content-Length, and normalises the headers with `as_text`.
 fn cleaned(bytes: &Bytes, head: &Head) -> Result<Bytes, ParseError> {
     Ok(as_text(bytes.slice(..message_end(bytes, head)?), head))
 }
 
-/// The same without the cut.
+/// If lines are folded or the headers are not UTF-8, returns a copy of the same length with the lines unfolded and
+/// invalid bytes replaced.
 pub(super) fn as_text(bytes: Bytes, head: &Head) -> Bytes {
     let text = bytes.get(..head.end).unwrap_or_default();
     if head.folds.is_empty() && std::str::from_utf8(text).is_ok() {
@@ -203,7 +203,7 @@ fn message_end(bytes: &[u8], head: &Head) -> Result<usize, ParseError> {
     }
 }
 
-/// Digits only; `+5` and `0x5` are no lengths.
+/// Accepts digits only, so `+5` and `0x5` are invalid.
 pub(crate) fn content_length(value: &[u8]) -> Option<usize> {
     if value.is_empty() || value.len() > 9 || !value.iter().all(u8::is_ascii_digit) {
         return None;

@@ -1,7 +1,7 @@
-//! Keys in descriptions (RFC 4568): who wants SRTP says `RTP/SAVP`, and his key beside it.
+//! SDES (RFC 4568): an `RTP/SAVP` m-line carries its SRTP key in `a=crypto`.
 //!
-//! Inside, such a line reads as one of RTP that has a key: so everything that looks at lines treats it as any other. [`opened`] makes that of
-//! what comes, [`sealed`] takes it back in what goes out.
+//! Internally such a line is a plain RTP line with a key, so other code needs no special case. [`to_internal`] converts
+//! received SDP to that form, and [`to_wire`] converts it back for sending.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,37 +11,37 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::{Attribute, Media, Sdp, webrtc};
 
-/// How sound is encrypted, and by which key.
+/// An `a=crypto` attribute.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Crypto {
-    /// By which an answer names the line that it takes.
+    /// The tag by which an answer identifies the attribute that it accepts.
     pub tag: u32,
     /// Such as `AES_CM_128_HMAC_SHA1_80`.
     pub suite: &'static str,
-    /// Of whoever says it: master key and salt, and nothing behind them.
+    /// The sender's master key and salt, padded with zeros.
     pub key: [u8; 44],
 }
 
 const NAME: &str = "crypto";
-/// What is known here, and how long key and salt are together (RFC 4568, RFC 7714).
+/// The supported suites, each with the combined length of key and salt (RFC 4568, RFC 7714).
 const SUITES: [(&str, usize); 4] = [
     ("AES_CM_128_HMAC_SHA1_80", 30),
     ("AES_CM_128_HMAC_SHA1_32", 30),
     ("AEAD_AES_128_GCM", 28),
     ("AEAD_AES_256_GCM", 44),
 ];
-/// Lines of RTP, and what they are called with keys.
+/// The plain RTP profiles and their SRTP equivalents.
 const PROTOCOLS: [(&str, &str); 2] = [("RTP/AVP", "RTP/SAVP"), ("RTP/AVPF", "RTP/SAVPF")];
 
 impl Crypto {
-    /// `None` for a suite or parameter that is not known here: several keys for one stream, or half of it in the clear.
+    /// Returns `None` for an unsupported suite or parameter, such as several keys or `UNENCRYPTED_SRTP`.
     pub fn parse(value: &str) -> Option<Crypto> {
         let mut parts = value.split_whitespace();
         let (tag, suite, keys) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
         let (suite, length) = *SUITES.iter().find(|(known, _)| *known == suite)?;
         let keys = keys.strip_prefix("inline:")?;
         let (key, more) = keys.split_once('|').unwrap_or((keys, ""));
-        // A lifetime may stand behind the key; an identifier has a colon.
+        // A lifetime may follow the key. An MKI, which has a colon, is not supported.
         if more.contains(':') || keys.contains(';') || parts.next().is_some() {
             return None;
         }
@@ -67,25 +67,26 @@ impl fmt::Debug for Crypto {
 }
 
 impl Media {
-    /// The first key that can be used here.
+    /// The first supported `a=crypto` attribute.
     pub fn crypto(&self) -> Option<Crypto> {
         self.cryptos().next()
     }
 
-    /// All of them.
+    /// All supported `a=crypto` attributes.
     pub fn cryptos(&self) -> impl Iterator<Item = Crypto> {
         let values = self.attributes.iter().filter(|a| a.name == NAME).filter_map(|a| a.value.as_deref());
         values.filter_map(Crypto::parse)
     }
 
-    /// Says this key and no other.
+    /// Replaces all `a=crypto` attributes with this one.
     pub fn set_crypto(&mut self, crypto: Option<Crypto>) {
         self.attributes.retain(|a| a.name != NAME);
         self.attributes.extend(crypto.map(|crypto| Attribute::new(NAME, crypto.to_string())));
     }
 }
 
-/// What came, with lines of SRTP as those of RTP with a key. A key beside plain RTP is an offer that nobody has to take, and is left out.
+/// Converts received SDP to the internal form, in which an SRTP line is a plain RTP line with a key. A key on a plain
+/// RTP line (optional SRTP) is dropped.
 pub fn opened(text: &str) -> Cow<'_, str> {
     let has_keys =
         ["\na=crypto:", "\na=fingerprint:", "RTP/SAVP"].into_iter().any(|said| text.contains(said));
@@ -105,7 +106,7 @@ pub fn opened(text: &str) -> Cow<'_, str> {
     Cow::Owned(sdp.to_string())
 }
 
-/// The reverse, for what goes out.
+/// Converts SDP from the internal form to the form that is sent.
 pub fn sealed(text: &str) -> Cow<'_, str> {
     let has_keys = text.contains("\na=crypto:") || text.contains("\na=fingerprint:");
     let Some(mut sdp) = has_keys.then(|| Sdp::parse(text).ok()).flatten() else { return Cow::Borrowed(text) };

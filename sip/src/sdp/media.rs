@@ -1,4 +1,4 @@
-//! One m-line with what belongs to it.
+//! An SDP media description: one m-line with its attributes, codecs and direction.
 
 use std::fmt;
 
@@ -28,24 +28,21 @@ pub struct Media {
 pub struct Attribute {
     /// The name, as written.
     pub name: String,
-    /// What follows the colon.
+    /// The text after the colon.
     pub value: Option<String>,
 }
 
-/// Which way media flows, seen from who writes the description.
+/// The media direction, from the point of view of the SDP's author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
-    /// Both ways.
     SendRecv,
-    /// The writer sends only: it holds the other.
+    /// The author only sends, which puts the peer on hold.
     SendOnly,
-    /// The writer listens only.
     RecvOnly,
-    /// Neither.
     Inactive,
 }
 
-/// A payload type with its meaning.
+/// A payload type with its `rtpmap` and `fmtp`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Codec {
     /// The RTP payload type, 0 to 127.
@@ -78,7 +75,7 @@ impl Direction {
         }
     }
 
-    /// The same flow seen from the other side: what answers an offer at most (RFC 3264 section 6.1).
+    /// The direction from the other side's point of view: the most that an answer may allow (RFC 3264 section 6.1).
     pub fn reversed(self) -> Self {
         match self {
             Self::SendOnly => Self::RecvOnly,
@@ -110,7 +107,7 @@ impl fmt::Display for Attribute {
 }
 
 impl Media {
-    /// An audio line with these codecs, G.711 and telephone-event among them or not.
+    /// Creates an `RTP/AVP` audio line with these codecs.
     pub fn audio(port: u16, codecs: &[Codec]) -> Self {
         let mut media = Self {
             kind: "audio".to_owned(),
@@ -135,7 +132,7 @@ impl Media {
         self.attributes.iter().find(|a| a.name == name).map(|a| a.value.as_deref().unwrap_or(""))
     }
 
-    /// The line's own direction attribute; the last one counts.
+    /// The m-line's own direction attribute. The last one wins.
     pub fn own_direction(&self) -> Option<Direction> {
         self.attributes.iter().rev().find_map(|a| Direction::parse(&a.name))
     }
@@ -146,7 +143,7 @@ impl Media {
         self.attributes.push(Attribute::flag(direction.as_str()));
     }
 
-    /// Keeps the formats that are wanted, with what is said of them, unless no codec that carries sound were left.
+    /// Keeps the matching formats and their attributes. Changes nothing if no primary codec would remain.
     pub fn retain_formats(&mut self, is_wanted: impl Fn(&str) -> bool) {
         let mut kept = self.clone();
         kept.formats.retain(|format| is_wanted(format));
@@ -161,7 +158,8 @@ impl Media {
         }
     }
 
-    /// Keeps the codecs of these names, in their order, with what goes beside them. False: it has none of them, and stays as it is.
+    /// Keeps the named codecs, in the order of `names`, and auxiliary ones such as telephone-event. Returns false and
+    /// changes nothing if the line has none of them.
     pub fn keep_codecs(&mut self, names: &[String]) -> bool {
         let codecs = self.codecs();
         let place = |format: &str| {
@@ -182,7 +180,7 @@ impl Media {
         matches!(self.protocol.as_str(), "RTP/AVP" | "RTP/AVPF")
     }
 
-    /// True for T.38 by UDPTL.
+    /// True for T.38 over UDPTL.
     pub fn is_fax(&self) -> bool {
         self.kind == "image" && self.protocol.eq_ignore_ascii_case("udptl")
     }
@@ -215,7 +213,7 @@ impl Media {
         Some(Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp })
     }
 
-    /// The first codec that carries sound: what is used when this is an answer.
+    /// The first primary codec, which is the one in use if this is an answer.
     pub fn chosen(&self) -> Option<Codec> {
         self.codecs().into_iter().find(|codec| !codec.is_side_stream())
     }
@@ -235,7 +233,7 @@ impl Media {
 }
 
 impl Codec {
-    /// `PCMA/8000` in capitals: the same codec has the same text in every description.
+    /// An uppercase label such as `PCMA/8000`, which is the same for a codec in every SDP.
     pub fn label(&self) -> String {
         self.to_string().to_ascii_uppercase()
     }
@@ -245,7 +243,7 @@ impl Codec {
         self.name.eq_ignore_ascii_case("telephone-event")
     }
 
-    /// True for comfort noise, telephone-event and redundancy, which need a main codec beside them.
+    /// True for comfort noise, telephone-event and redundancy formats, which need a primary codec.
     pub fn is_side_stream(&self) -> bool {
         let side = ["telephone-event", "CN", "red", "ulpfec", "flexfec", "rtx"];
         side.iter().any(|name| self.name.eq_ignore_ascii_case(name))
@@ -278,7 +276,7 @@ fn rtpmap(value: &str) -> Option<(&str, u32, u8)> {
     Some((name, clock_rate, channels))
 }
 
-/// RFC 3551 table 4, as far as telephones use it.
+/// The static payload types of RFC 3551 table 4 that phones use.
 fn static_codec(payload_type: u8) -> Option<(&'static str, u32, u8)> {
     match payload_type {
         0 => Some(("PCMU", 8000, 1)),

@@ -1,19 +1,20 @@
-//! Descriptions of the switch itself, where it is the one that a phone talks to: it plays, listens and records.
+//! SDP offers and answers for calls in which Tandem terminates the media itself: playback, DTMF collection and
+//! recording.
 
 use super::Sdp;
 use super::media::{Codec, Direction, Media};
 use super::relay::{self, Ours};
 
-/// The codecs that it speaks, each with its payload type, clock and channels (RFC 3551, RFC 7587), preferred first.
+/// The supported codecs in order of preference, with payload type, clock rate and channels (RFC 3551, RFC 7587).
 const SPOKEN: [(u8, &str, u32, u8); 4] =
     [(8, "PCMA", 8000, 1), (0, "PCMU", 8000, 1), (9, "G722", 8000, 1), (107, "opus", 48_000, 2)];
-/// Those that cost it nothing.
+/// The number of leading entries that are cheap to encode (G.711).
 const CHEAP: usize = 2;
-/// Digits (RFC 4733), by the payload type that most phones use too.
+/// DTMF (RFC 4733), with the payload type that most phones use.
 const EVENTS: (u8, &str) = (101, "telephone-event");
 
-/// The answer to an offer: the first codec of the other side's that the switch speaks, one that costs it nothing if there is one, and digits.
-/// `None`: there is none.
+/// Answers an offer with its first supported codec, preferring G.711, plus DTMF. Returns `None` if no offered codec is
+/// supported.
 pub fn answer(offer: &Sdp, ours: &Ours<'_>) -> Option<Sdp> {
     let mut sdp = relay::alone(relay::rewrite(offer, ours));
     let line = sdp.media.iter_mut().find(|line| line.port != 0)?;
@@ -22,7 +23,7 @@ pub fn answer(offer: &Sdp, ours: &Ours<'_>) -> Option<Sdp> {
         codecs.iter().find(|codec| spoken.iter().any(|one| is_it(codec, one)))
     };
     let voice = voice(SPOKEN.get(..CHEAP)?).or_else(|| voice(&SPOKEN))?;
-    // By the clock of the sound (RFC 4733 section 2.1), where the other side has that.
+    // Prefer the telephone-event with the audio codec's clock rate (RFC 4733 section 2.1).
     let events = || codecs.iter().filter(|codec| codec.is_telephone_event());
     let events = events().find(|codec| codec.clock_rate == voice.clock_rate).or_else(|| events().next());
     let (voice, events) = (voice.payload_type, events.map(|codec| codec.payload_type));
@@ -34,7 +35,7 @@ pub fn answer(offer: &Sdp, ours: &Ours<'_>) -> Option<Sdp> {
     Some(sdp)
 }
 
-/// Whether it speaks the codec of this [label](Codec::label).
+/// Whether Tandem supports the codec with this [label](Codec::label).
 pub fn speaks(label: &str) -> bool {
     let is_it = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| {
         let codec = Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp: None };
@@ -47,12 +48,12 @@ fn is_it(codec: &Codec, (_, name, clock_rate, channels): &(u8, &str, u32, u8)) -
     codec.name.eq_ignore_ascii_case(name) && codec.clock_rate == *clock_rate && codec.channels == *channels
 }
 
-/// An offer of its own, for who asks for one.
+/// An offer with all supported codecs.
 pub fn offer(session_id: u64, version: u64, address: &str, port: u16) -> Sdp {
     Sdp { media: vec![line(port)], ..Sdp::new(session_id, version, address) }
 }
 
-/// A line of sound at this port, with all that it speaks.
+/// An audio m-line on this port with all supported codecs.
 pub fn line(port: u16) -> Media {
     let codec = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| Codec {
         payload_type,

@@ -1,4 +1,4 @@
-//! Reading a description line by line.
+//! The SDP parser.
 
 use super::media::{Attribute, Media};
 use super::{Connection, LINES_MAX, MEDIA_MAX, Origin, SDP_MAX, Sdp, SdpError};
@@ -34,8 +34,7 @@ pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
     Ok(sdp)
 }
 
-/// A line that belongs to the last m-line, or before the first one to the session. Unknown ones (`i=`, `k=`, ...) are
-/// left out.
+/// Adds a line to the last m-line, or to the session before the first one. Unknown types (`i=`, `k=`, ...) are dropped.
 fn take(sdp: &mut Sdp, letter: &str, value: &str) -> Result<(), SdpError> {
     let (connection, bandwidths, attributes) = match sdp.media.last_mut() {
         Some(media) => (&mut media.connection, &mut media.bandwidths, &mut media.attributes),
@@ -45,7 +44,7 @@ fn take(sdp: &mut Sdp, letter: &str, value: &str) -> Result<(), SdpError> {
         "c" => *connection = Some(parse_connection(value).ok_or(SdpError::Connection)?),
         "b" => bandwidths.push(value.to_owned()),
         "a" => attributes.push(parse_attribute(value)),
-        // Nothing is no name (RFC 8866 section 5.3): it reads as the `-` that stands for none.
+        // An empty session name is invalid (RFC 8866 section 5.3), so it becomes `-`.
         "s" if sdp.media.is_empty() => {
             sdp.session_name = if value.is_empty() { "-" } else { value }.to_owned()
         }

@@ -1,14 +1,14 @@
-//! What a relay does to descriptions: it puts itself in the place of the far side.
+//! SDP rewriting for the media relay, which replaces the other party's addresses and ports with its own.
 
 use super::media::{Attribute, Codec, Media};
 use super::{Connection, Direction, Origin, Sdp};
 
-/// Our side of a relayed description.
+/// Our origin, address and ports for a relayed SDP.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ours<'a> {
-    /// Our `o=` id for this leg: never changes while the leg lives.
+    /// Our `o=` session ID, constant for the life of the leg.
     pub session_id: u64,
-    /// Our `o=` version: one more with each change (RFC 3264 section 8).
+    /// Our `o=` version, incremented with each change (RFC 3264 section 8).
     pub version: u64,
     /// The address that phones send media to.
     pub address: &'a str,
@@ -16,8 +16,8 @@ pub struct Ours<'a> {
     pub ports: &'a [Option<u16>],
 }
 
-/// Attributes that bind media to addresses or keys of the far side, which we don't relay (ICE, DTLS, SDES, bundles,
-/// RTCP addresses).
+/// Attributes that are not relayed, because they bind media to the other party's addresses or keys (ICE, DTLS, SDES,
+/// BUNDLE, RTCP addresses).
 const DROPPED: [&str; 22] = [
     "candidate",
     "end-of-candidates",
@@ -43,25 +43,28 @@ const DROPPED: [&str; 22] = [
     "msid",
 ];
 
-/// True for sound, pictures and text in plain RTP, and for fax by UDPTL (T.38 annex D): what a relay can carry.
+/// True for the streams that the relay can carry: audio, video and text over plain RTP, and fax over UDPTL (T.38 annex
+/// D).
 pub fn is_relayable(media: &Media) -> bool {
     let is_rtp = matches!(&*media.kind, "audio" | "video" | "text") && media.is_plain_rtp();
     media.port != 0 && (is_rtp || media.is_fax())
 }
 
-/// Which line a call is about: the first with sound, or a fax in its place.
+/// The index of the call's main m-line: the first relayable audio line, or else a T.38 line.
 pub fn main_line(sdp: &Sdp) -> Option<usize> {
     let first = |kind: &str| sdp.media.iter().position(|line| line.kind == kind && is_relayable(line));
     first("audio").or_else(|| first("image"))
 }
 
-/// Lines that pass beside the sound: pictures, what is shown besides, text. Each takes ports at every phone that rings.
+/// The maximum number of extra streams, such as video, screen sharing and text. Each needs ports for every ringing
+/// phone.
 pub const BESIDE_MAX: usize = 3;
 
-/// Tells lines beside the sound apart, wherever a description has them: their kind, and how many of it come before.
+/// Identifies an extra stream regardless of its position in the SDP: its media type, and its index among lines of that
+/// type.
 pub type Which = (String, usize);
 
-/// All lines but the main one, in order.
+/// All m-lines except the main one, in order.
 pub fn others(sdp: &Sdp) -> Vec<(Which, &Media)> {
     let main = main_line(sdp);
     let mut others: Vec<(Which, &Media)> = Vec::new();
@@ -72,13 +75,13 @@ pub fn others(sdp: &Sdp) -> Vec<(Which, &Media)> {
     others
 }
 
-/// The lines beside the sound that a relay carries too, at most [`BESIDE_MAX`]. There are none without sound, or a fax.
+/// The relayable extra streams, at most [`EXTRA_STREAMS_MAX`]. There are none without a main line.
 pub fn lines_beside(sdp: &Sdp) -> Vec<Which> {
     let others = others(sdp).into_iter().filter(|(_, line)| main_line(sdp).is_some() && is_relayable(line));
     others.map(|(which, _)| which).take(BESIDE_MAX).collect()
 }
 
-/// The same without the lines beside its main one.
+/// Rejects all m-lines except the main one.
 #[must_use]
 pub fn alone(mut sdp: Sdp) -> Sdp {
     let main = main_line(&sdp);
@@ -88,8 +91,8 @@ pub fn alone(mut sdp: Sdp) -> Sdp {
     sdp
 }
 
-/// The far side's description as ours: our origin, address and ports, nothing of theirs that we don't relay. Lines that
-/// can't be relayed are rejected by port 0 and keep their place (RFC 3264 section 6).
+/// Rewrites the other party's SDP with our origin, address and ports, and drops the attributes that are not relayed.
+/// Lines that cannot be relayed get port 0 and keep their position (RFC 3264 section 6).
 pub fn rewrite(theirs: &Sdp, ours: &Ours<'_>) -> Sdp {
     let ports = ours.ports.iter().copied().chain(std::iter::repeat(None));
     let media = theirs.media.iter().zip(ports).map(|(line, port)| rewrite_media(theirs, line, port));
@@ -104,8 +107,8 @@ pub fn rewrite(theirs: &Sdp, ours: &Ours<'_>) -> Sdp {
     }
 }
 
-/// The answer to an offer that was heard when somebody else's description was known: ours, with the codecs that are in both, by the numbers
-/// of the offer, sending and listening as `direction` says. `None`: they have none in common.
+/// Answers `offer` when the other party's SDP `theirs` is already known. The answer has the codecs common to both, with
+/// the offer's payload types, and `direction`. Returns `None` if there is no common codec.
 pub fn in_common(offer: &Sdp, theirs: &Sdp, direction: Direction, ours: &Ours<'_>) -> Option<Sdp> {
     let mut answer = alone(rewrite(offer, ours));
     let known: Vec<String> = theirs.audio()?.codecs().iter().map(Codec::label).collect();
@@ -123,21 +126,23 @@ pub fn in_common(offer: &Sdp, theirs: &Sdp, direction: Direction, ours: &Ours<'_
     Some(answer)
 }
 
-/// The answer that follows an offer line by line: what we send back when the far side's answer has fewer lines than
-/// the offer, or lines in another order of kinds. Extra lines are left out.
+/// Matches an answer's m-lines to the offer's, for when the other party answered with fewer lines or in another order.
+/// Extra lines are dropped.
 pub fn aligned(answer: Sdp, offer: &Sdp) -> Sdp {
     let (media, _) = fitted(answer.media, &offer.media);
     Sdp { media, ..answer }
 }
 
-/// An offer to whom `last` was said: no line goes away, and none becomes another (RFC 3264 section 8).
+/// Matches a new offer's m-lines to our previous SDP `last`: no line may be removed or change its type (RFC 3264
+/// section 8).
 pub fn following(offer: Sdp, last: &Sdp) -> Sdp {
     let (mut media, more) = fitted(offer.media, &last.media);
     media.extend(more);
     Sdp { media, ..offer }
 }
 
-/// For each line of `shape` the one of its kind at its place, else the next of that kind, else a rejected one. And what is left.
+/// For each line of `shape`, picks the line of the same type at that position, else the next of that type, else a
+/// rejected line. Also returns the unused lines.
 fn fitted(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
     let mut lines: Vec<Option<Media>> = lines.into_iter().map(Some).collect();
     let at_place = shape
@@ -153,12 +158,12 @@ fn fitted(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
     (fitted.collect(), lines.into_iter().flatten().collect())
 }
 
-/// What we said last, said again from another place as a new offer: of each relayed line the formats that the far side has
-/// too, so that what was agreed is agreed again.
+/// Repeats our last SDP as a new offer from another address. Each relayed line keeps only the formats that the peer has
+/// too, so that the negotiation has the same result.
 pub fn renewed(last: &Sdp, theirs: Option<&Sdp>, ours: &Ours<'_>) -> Sdp {
     let mut sdp = rewrite(last, ours);
     for (at, line) in sdp.media.iter_mut().enumerate() {
-        // Gateways answer one line of T.38 with two, the former sound first.
+        // Some gateways answer a single T.38 line with two lines, the former audio first.
         let far = theirs.and_then(|theirs| theirs.media.get(at)).filter(|far| far.kind == line.kind);
         if far.is_some_and(|far| far.port == 0) {
             *line = rejected(line);
@@ -191,7 +196,7 @@ fn rewrite_media(theirs: &Sdp, line: &Media, port: Option<u16>) -> Media {
         bandwidths: line.bandwidths.clone(),
         attributes: kept(&line.attributes).collect(),
     };
-    // The session's direction and the old hold by address are written where every phone looks for them.
+    // Put a session-level direction and the legacy `0.0.0.0` hold into the m-line, where every phone looks.
     let held = theirs.destination(line).is_some_and(|(address, _)| matches!(address, "0.0.0.0" | "::"));
     let direction = match (theirs.direction(line), held) {
         (super::Direction::SendRecv, true) => super::Direction::SendOnly,

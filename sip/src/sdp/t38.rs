@@ -1,28 +1,29 @@
-//! Lines of T.38 (its annex D), where the switch itself is the fax machine.
+//! T.38 m-lines (annex D) for calls in which Tandem is the fax terminal.
 //!
-//! The switch speaks version 0, which every gateway knows: modems up to 14,400 bit/s, with redundancy against loss.
+//! Tandem implements version 0, which every gateway supports: modems up to 14,400 bit/s, with redundancy against packet
+//! loss.
 
 use super::media::{Attribute, Media};
 
-/// What a line of T.38 allows, within what the switch can do.
+/// The parameters of a T.38 m-line, limited to what Tandem supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Terms {
-    /// The fastest modem, in bits a second.
+    /// The maximum modem rate, in bit/s.
     pub bit_rate: u16,
-    /// The longest datagram that the line's writer takes, in octets.
+    /// The largest datagram that the SDP's author accepts, in bytes.
     pub datagram_max: u16,
     /// Datagrams may repeat earlier packets.
     pub is_redundant: bool,
 }
 
-/// The slowest modem. Some gateways write the rate in other units; that counts as not written.
+/// The lowest modem rate. Some gateways state the rate in other units; such a value is ignored.
 const BIT_RATE_MIN: u16 = 2_400;
 
 impl Terms {
-    /// What the switch offers.
+    /// The parameters that Tandem offers.
     pub const OWN: Terms = Terms { bit_rate: 14_400, datagram_max: 400, is_redundant: true };
 
-    /// Reads a line. Names are compared without case; what is missing or unreadable is as in [`Terms::OWN`].
+    /// Parses an m-line. Names are case-insensitive; missing or invalid values default to [`T38Params::OWN`].
     pub fn of(line: &Media) -> Terms {
         let value = |name: &str| {
             let found = line.attributes.iter().find(|attribute| attribute.name.eq_ignore_ascii_case(name));
@@ -39,7 +40,7 @@ impl Terms {
         }
     }
 
-    /// The switch's line at this port, which agrees to these terms.
+    /// Tandem's m-line on this port, accepting these parameters.
     pub fn line(self, port: u16) -> Media {
         let attributes = vec![
             Attribute::new("T38FaxVersion", "0"),

@@ -1,13 +1,13 @@
-//! Browsers in descriptions (RFC 8829): they check by which way they reach us (ICE, RFC 8839), and encrypt by the keys of a DTLS handshake
-//! (RFC 5763), for which each side names its certificate.
+//! WebRTC in SDP (RFC 8829): ICE (RFC 8839), and DTLS-SRTP (RFC 5763) with each side's certificate fingerprint.
 //!
-//! Inside, their line reads as one of plain RTP that has a fingerprint, as that of SDES reads as one with a key ([`super::crypto`]).
+//! Internally a WebRTC m-line is a plain RTP line with a fingerprint, just as an SDES line is one with a key
+//! ([`super::crypto`]).
 
 use std::net::SocketAddr;
 
 use super::{Attribute, Connection, Direction, Media, Sdp};
 
-/// How such a line is called outside.
+/// The transport protocol of a WebRTC m-line on the wire.
 const PROTOCOL: &str = "UDP/TLS/RTP/SAVPF";
 const UFRAG: &str = "ice-ufrag";
 const PASSWORD: &str = "ice-pwd";
@@ -17,55 +17,56 @@ const MID: &str = "mid";
 const CANDIDATE: &str = "candidate";
 const NO_MORE: &str = "end-of-candidates";
 const MUX: &str = "rtcp-mux";
-/// What we say of a line.
+/// The attributes that Tandem sets on an m-line.
 const SAID: [&str; 8] = [MID, UFRAG, PASSWORD, FINGERPRINT, SETUP, MUX, CANDIDATE, NO_MORE];
-/// A browser may say these once for all lines.
+/// The attributes that a browser may put at session level.
 const OF_SESSION: [&str; 4] = [UFRAG, PASSWORD, FINGERPRINT, SETUP];
-/// What it says of a line that means something here, or to the other party.
+/// The browser's attributes that Tandem or the other party uses.
 const KEPT: [&str; 9] = [UFRAG, PASSWORD, FINGERPRINT, SETUP, MID, "rtpmap", "fmtp", "ptime", "maxptime"];
-/// It may not know yet where it is, which ICE finds out; and must not seem to hold.
+/// Replaces the browser's address, which ICE discovers. Browsers may send `0.0.0.0`, which would read as hold.
 const SOMEWHERE: &str = "127.0.0.1";
-/// Of a candidate that is the host's own (RFC 8445 section 5.1.2.1).
+/// The priority of a host candidate (RFC 8445 section 5.1.2.1).
 const PRIORITY: u32 = (126 << 24) | (65_535 << 8) | 255;
 
-/// Our side of a line with a browser.
+/// Our ICE and DTLS parameters for a WebRTC m-line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ours<'a> {
-    /// By which its checks are known.
+    /// The ICE username fragment.
     pub ufrag: &'a str,
-    /// And proved.
+    /// The ICE password.
     pub password: &'a str,
-    /// [Our certificate](fingerprint).
+    /// The [fingerprint] of our certificate.
     pub fingerprint: &'a str,
-    /// Where we are.
+    /// The address of our host candidate.
     pub here: SocketAddr,
 }
 
-/// How a certificate is named (RFC 8122) that has this SHA-256.
+/// Formats a certificate's SHA-256 hash as an SDP fingerprint (RFC 8122).
 pub fn fingerprint(digest: &[u8; 32]) -> String {
     let octets: Vec<String> = digest.iter().map(|octet| format!("{octet:02X}")).collect();
     format!("sha-256 {}", octets.join(":"))
 }
 
 impl Media {
-    /// A browser's side of ICE; a new one begins its checks anew.
+    /// The ICE username fragment. A new value means an ICE restart.
     pub fn ice_ufrag(&self) -> Option<&str> {
         self.attribute(UFRAG)
     }
 
-    /// Whether it is the owner of the certificate with this SHA-256.
+    /// Whether a fingerprint on this line matches the certificate with this SHA-256 hash.
     pub fn has_certificate(&self, digest: &[u8; 32]) -> bool {
         let mut said =
             self.attributes.iter().filter(|a| a.name == FINGERPRINT).filter_map(|a| a.value.as_deref());
         said.any(|said| said.trim().eq_ignore_ascii_case(&fingerprint(digest)))
     }
 
-    /// Whether it is a browser's, or ours with one.
+    /// Whether this is a WebRTC m-line, local or remote.
     pub fn is_browsers(&self) -> bool {
         self.attribute(FINGERPRINT).is_some()
     }
 
-    /// Says our side in answer to `theirs`, or where that is not known, as an offer. The browser begins the handshake in any case.
+    /// Sets our WebRTC attributes, as an answer to `theirs` or, without it, as an offer. The browser starts the DTLS
+    /// handshake in both cases.
     pub fn set_webrtc(&mut self, theirs: Option<&Media>, ours: &Ours<'_>) {
         let mid = theirs.and_then(|theirs| theirs.attribute(MID)).unwrap_or("0").to_owned();
         let setup = if theirs.is_some() { "passive" } else { "actpass" };
@@ -84,7 +85,7 @@ impl Media {
     }
 }
 
-/// Reads browsers' lines as those of plain RTP, with what is said of them. A certificate that others name is not asked for.
+/// Converts WebRTC m-lines to the internal form. Fingerprints on other lines are dropped.
 pub(super) fn open(sdp: &mut Sdp) {
     let Sdp { attributes: of_session, media, .. } = sdp;
     for line in media.iter_mut() {
@@ -96,7 +97,7 @@ pub(super) fn open(sdp: &mut Sdp) {
     of_session.retain(|a| a.name != FINGERPRINT && (!is_any || Direction::parse(&a.name).is_some()));
 }
 
-/// False: it is none.
+/// Returns false if this is not a usable WebRTC m-line.
 fn open_line(session: &[Attribute], line: &mut Media) -> bool {
     let is_said = |name: &str| session.iter().any(|a| a.name == name) || line.attribute(name).is_some();
     let is_browsers = line.kind == "audio" && line.protocol.starts_with("UDP/TLS/RTP/SAVP");
@@ -113,7 +114,8 @@ fn open_line(session: &[Attribute], line: &mut Media) -> bool {
     true
 }
 
-/// The reverse, for what goes out. Keys stay here: the handshake has told them.
+/// Converts WebRTC m-lines to the form that is sent. The SRTP keys are removed, because the DTLS handshake provides
+/// them.
 pub(super) fn seal(sdp: &mut Sdp) {
     let mut mids = Vec::new();
     for line in sdp.media.iter_mut().filter(|line| line.port != 0 && line.is_browsers()) {
@@ -132,7 +134,7 @@ mod tests {
     use super::super::crypto::{opened, sealed};
     use super::*;
 
-    /// As Chromium says it, in short.
+    /// A shortened offer from Chromium.
     const OFFER: &str = "v=0\r\no=- 7 2 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\na=extmap-allow-mixed\r\n\
         m=audio 9 UDP/TLS/RTP/SAVPF 111 8 110\r\nc=IN IP4 0.0.0.0\r\na=rtcp:9 IN IP4 0.0.0.0\r\na=ice-ufrag:theirs\r\n\
         a=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\na=setup:actpass\r\na=mid:a1\r\na=extmap:1 urn:x\r\n\
@@ -158,7 +160,7 @@ mod tests {
         let sdp = Sdp::parse(&opened(&said)).unwrap();
         assert!(sdp.audio().unwrap().is_browsers());
         let bare = OFFER.replace("a=fingerprint:sha-256 0A:0B\r\n", "");
-        assert!(opened(&bare).contains("UDP/TLS/RTP/SAVPF"), "without a certificate it can't be served");
+        assert!(opened(&bare).contains("UDP/TLS/RTP/SAVPF"), "an offer without a fingerprint is not converted");
     }
 
     #[test]

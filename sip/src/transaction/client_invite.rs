@@ -4,8 +4,8 @@ use super::machine::{ClientInput, Outbox, Output, Timers};
 use crate::build::ack_for;
 use crate::message::Message;
 
-/// Calling, Proceeding, then Completed (a refusal, which the machine acknowledges itself) or Accepted (2xx, which
-/// the call acknowledges).
+/// Calling, Proceeding, then Completed (a non-2xx, which the transaction acknowledges) or Accepted (a 2xx, which the
+/// call acknowledges).
 #[derive(Clone, Debug)]
 pub struct ClientInvite {
     state: State,
@@ -14,10 +14,10 @@ pub struct ClientInvite {
     cancel: Cancel,
     timers: Timers,
     reliable: bool,
-    /// Timer A and the interval that led to it.
+    /// Timer A.
     retransmit_at: Option<u64>,
     interval: u64,
-    /// Timers B, D, M, or the end of waiting for the answer to a CANCEL.
+    /// Timer B, D or M, or the timeout for a final response after CANCEL.
     deadline: Option<u64>,
     outbox: Outbox,
 }
@@ -39,7 +39,7 @@ enum Cancel {
 }
 
 impl ClientInvite {
-    /// Begins by sending the INVITE.
+    /// Starts by sending the INVITE.
     pub fn new(now_ms: u64, invite: Message, reliable: bool, timers: Timers) -> Self {
         let mut outbox = Outbox::default();
         outbox.push(Output::Send(invite.clone()));
@@ -57,13 +57,13 @@ impl ClientInvite {
         }
     }
 
-    /// Takes one input; poll the outputs after it.
+    /// Handles one input. Poll the outputs afterwards.
     pub fn handle_input(&mut self, now_ms: u64, input: ClientInput) {
         match input {
             ClientInput::Response(response) => self.response(now_ms, response),
             ClientInput::Cancel(cancel) => self.want_cancel(now_ms, cancel),
             ClientInput::Cancelled if self.state == State::Proceeding => self.cancelled(now_ms),
-            // It ends by itself, or is over.
+            // The transaction is over, or ends by its own timers.
             ClientInput::Cancelled => {}
             ClientInput::Time => self.time(now_ms),
             ClientInput::TransportError => self.transport_error(),
@@ -75,7 +75,7 @@ impl ClientInvite {
         self.outbox.poll()
     }
 
-    /// When to give [`ClientInput::Time`].
+    /// When [`ClientInput::Time`] is next due.
     pub fn poll_timeout(&self) -> Option<u64> {
         [self.retransmit_at, self.deadline].into_iter().flatten().min()
     }
@@ -130,7 +130,7 @@ impl ClientInvite {
         }
     }
 
-    /// A CANCEL waits for the first provisional response: before it the peer may not know the INVITE.
+    /// A CANCEL waits for the first provisional response, because the peer may not have the INVITE yet.
     fn want_cancel(&mut self, now_ms: u64, cancel: Message) {
         match (self.state, &self.cancel) {
             (State::Calling, Cancel::No) => self.cancel = Cancel::Wanted(cancel),

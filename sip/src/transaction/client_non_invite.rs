@@ -1,4 +1,4 @@
-//! The client transaction of every other method (RFC 3261 section 17.1.2).
+//! The non-INVITE client transaction (RFC 3261 section 17.1.2).
 
 use super::machine::{ClientInput, Outbox, Output, Timers};
 use crate::message::Message;
@@ -10,7 +10,7 @@ pub struct ClientNonInvite {
     request: Message,
     timers: Timers,
     reliable: bool,
-    /// Timer E and the interval that led to it.
+    /// Timer E.
     retransmit_at: Option<u64>,
     interval: u64,
     /// Timers F and K.
@@ -27,7 +27,7 @@ enum State {
 }
 
 impl ClientNonInvite {
-    /// Begins by sending the request.
+    /// Starts by sending the request.
     pub fn new(now_ms: u64, request: Message, reliable: bool, timers: Timers) -> Self {
         let mut outbox = Outbox::default();
         outbox.push(Output::Send(request.clone()));
@@ -43,7 +43,7 @@ impl ClientNonInvite {
         }
     }
 
-    /// Takes one input; poll the outputs after it. A CANCEL is nothing to it.
+    /// Handles one input. Poll the outputs afterwards. CANCEL inputs are ignored.
     pub fn handle_input(&mut self, now_ms: u64, input: ClientInput) {
         match input {
             ClientInput::Response(response) => self.response(now_ms, response),
@@ -58,7 +58,7 @@ impl ClientNonInvite {
         self.outbox.poll()
     }
 
-    /// When to give [`ClientInput::Time`].
+    /// When [`ClientInput::Time`] is next due.
     pub fn poll_timeout(&self) -> Option<u64> {
         [self.retransmit_at, self.deadline].into_iter().flatten().min()
     }

@@ -1,4 +1,4 @@
-//! What names a transaction (RFC 3261 sections 17.1.3 and 17.2.3).
+//! Transaction matching keys (RFC 3261 sections 17.1.3 and 17.2.3).
 
 use std::fmt;
 use std::fmt::Write;
@@ -7,20 +7,18 @@ use std::sync::Arc;
 use crate::message::Message;
 use crate::method::Method;
 
-/// Names a client transaction: our branch and the method.
+/// Identifies a client transaction by our branch and the method.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ClientKey(pub(super) Arc<str>);
 
-/// Names a server transaction: the peer's branch and sent-by, and the method.
+/// Identifies a server transaction by the peer's branch, its sent-by and the method.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ServerKey(pub(super) Arc<str>);
 
-/// Names a transaction of either kind.
+/// Identifies a transaction of either kind.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Key {
-    /// We asked.
     Client(ClientKey),
-    /// We are asked.
     Server(ServerKey),
 }
 
@@ -51,7 +49,7 @@ impl ServerKey {
         Self(text.into())
     }
 
-    /// The INVITE transaction that an ACK or a CANCEL means.
+    /// The INVITE transaction that an ACK or a CANCEL refers to.
     pub fn of_invite(request: &Message) -> Self {
         let mut text = String::new();
         write_server(&mut text, request, &Method::Invite);
@@ -80,7 +78,7 @@ pub(super) fn write_client(text: &mut String, message: &Message) {
     write_client_as(text, message, message.method());
 }
 
-/// The transaction of this method that a message of ours, an INVITE or its CANCEL, shares its branch with.
+/// Writes the key for the message's branch and another method, to find the INVITE of our CANCEL.
 pub(super) fn write_client_as(text: &mut String, message: &Message, method: &Method) {
     text.clear();
     text.push_str("c ");
@@ -89,8 +87,8 @@ pub(super) fn write_client_as(text: &mut String, message: &Message, method: &Met
     text.push_str(message.via_top().branch.unwrap_or(""));
 }
 
-/// A branch without the magic cookie names nothing, so peers of RFC 2543 are told apart by Call-ID, CSeq, From tag and
-/// the whole Via.
+/// A branch without the magic cookie is not unique, so requests of RFC 2543 peers are matched by Call-ID, CSeq, From
+/// tag and the whole top Via.
 pub(super) fn write_server(text: &mut String, request: &Message, method: &Method) {
     text.clear();
     text.push_str("s ");

@@ -1,4 +1,4 @@
-//! What the four machines share: their inputs, their output, their timer values.
+//! The inputs, outputs and timer values that the four transaction state machines share.
 
 use crate::message::Message;
 
@@ -20,7 +20,7 @@ impl Default for Timers {
 }
 
 impl Timers {
-    /// T1, at least one millisecond, so that time always moves on.
+    /// T1, at least one millisecond so that timers always advance.
     pub(super) fn t1(self) -> u64 {
         u64::from(self.t1_ms).max(1)
     }
@@ -44,44 +44,45 @@ impl Timers {
     }
 }
 
-/// What a client transaction is told.
+/// An input to a client transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientInput {
-    /// A response with its branch and method came.
+    /// A matching response arrived.
     Response(Message),
-    /// The transaction user wants the INVITE cancelled by this CANCEL (RFC 3261 section 9.1); no other method can be.
+    /// The transaction user wants to cancel the INVITE with this CANCEL (RFC 3261 section 9.1). Other methods ignore
+    /// it.
     Cancel(Message),
-    /// Its user has sent the CANCEL itself.
+    /// The transaction user has sent the CANCEL itself.
     Cancelled,
-    /// The time of `poll_timeout` has come.
+    /// The deadline from `poll_timeout` has passed.
     Time,
     /// The transport could not send.
     TransportError,
 }
 
-/// What a server transaction is told.
+/// An input to a server transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerInput {
-    /// The request came again, or the ACK of an INVITE.
+    /// A retransmitted request, or the ACK for an INVITE.
     Request(Message),
-    /// The transaction user answers.
+    /// A response from the transaction user.
     Respond(Message),
-    /// The time of `poll_timeout` has come.
+    /// The deadline from `poll_timeout` has passed.
     Time,
     /// The transport could not send.
     TransportError,
 }
 
-/// What a machine wants done, in order.
+/// An output of a transaction. Outputs must be handled in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// Send to the transaction's peer.
     Send(Message),
     /// Hand to the transaction user.
     Deliver(Message),
-    /// Now is the time to send the CANCEL that was asked for (RFC 3261 section 9.1).
+    /// Send the requested CANCEL (RFC 3261 section 9.1).
     SendCancel(Message),
-    /// No answer came (timers B, F), or no ACK (timer H).
+    /// No response arrived (timers B and F), or no ACK (timer H).
     Timeout,
     /// The peer can't be reached.
     TransportError,
@@ -89,7 +90,7 @@ pub enum Output {
     Terminated,
 }
 
-/// Room for the outputs of one input, without an allocation. No input gives more than three.
+/// Holds the outputs of one input without allocating. No input produces more than three.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outbox {
     slots: [Option<Output>; 4],

@@ -1,4 +1,4 @@
-//! Messages for the tests of the machines.
+//! Sample messages for the transaction tests.
 
 use bytes::Bytes;
 
@@ -6,7 +6,7 @@ use super::Peer;
 use crate::build::ResponseBuilder;
 use crate::message::Message;
 
-/// A peer of the tests: a name, and whether it loses nothing.
+/// A test peer: its name, and whether its transport is reliable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Phone(pub(super) &'static str, pub(super) bool);
 

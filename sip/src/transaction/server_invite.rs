@@ -5,21 +5,21 @@ use crate::build::ResponseBuilder;
 use crate::message::Message;
 use crate::method::Method;
 
-/// After this long without an answer of the transaction user the machine sends 100 by itself.
+/// The transaction sends 100 Trying itself if the transaction user has not responded within this time.
 const TRYING_MS: u64 = 200;
 
-/// Proceeding, then Completed and Confirmed (a refusal, sent again until its ACK) or Accepted (2xx, which the
-/// call sends again until its ACK).
+/// Proceeding, then Completed and Confirmed (a non-2xx, retransmitted until its ACK) or Accepted (a 2xx, which the call
+/// retransmits until its ACK).
 #[derive(Clone, Debug)]
 pub struct ServerInvite {
     state: State,
-    /// Kept while a 100 may have to be made of it.
+    /// Kept while it may be needed to build a 100 Trying.
     invite: Option<Message>,
-    /// What is sent again: the last provisional or the final response.
+    /// The response to retransmit: the last provisional one, or the final one.
     response: Option<Message>,
     timers: Timers,
     reliable: bool,
-    /// The 100, or timer G and the interval that led to it.
+    /// The timer for 100 Trying, or timer G.
     resend_at: Option<u64>,
     interval: u64,
     /// Timers H, I, L.
@@ -37,7 +37,7 @@ enum State {
 }
 
 impl ServerInvite {
-    /// Begins by handing the INVITE to the transaction user.
+    /// Starts by delivering the INVITE to the transaction user.
     pub fn new(now_ms: u64, invite: Message, reliable: bool, timers: Timers) -> Self {
         let mut outbox = Outbox::default();
         outbox.push(Output::Deliver(invite.clone()));
@@ -54,7 +54,7 @@ impl ServerInvite {
         }
     }
 
-    /// Takes one input; poll the outputs after it.
+    /// Handles one input. Poll the outputs afterwards.
     pub fn handle_input(&mut self, now_ms: u64, input: ServerInput) {
         match input {
             ServerInput::Request(request) if request.method() == &Method::Ack => self.ack(now_ms, request),
@@ -70,7 +70,7 @@ impl ServerInvite {
         self.outbox.poll()
     }
 
-    /// When to give [`ServerInput::Time`].
+    /// When [`ServerInput::Time`] is next due.
     pub fn poll_timeout(&self) -> Option<u64> {
         [self.resend_at, self.deadline].into_iter().flatten().min()
     }
@@ -100,7 +100,7 @@ impl ServerInvite {
         }
     }
 
-    /// A 2xx isn't sent again here: the call does that (RFC 6026 section 7.1).
+    /// The call, not the transaction, retransmits a 2xx (RFC 6026 section 7.1).
     fn repeated(&mut self) {
         match self.state {
             State::Proceeding | State::Completed => self.resend(),

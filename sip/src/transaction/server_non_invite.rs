@@ -1,4 +1,4 @@
-//! The server transaction of every other method (RFC 3261 section 17.2.2).
+//! The non-INVITE server transaction (RFC 3261 section 17.2.2).
 
 use super::machine::{Outbox, Output, ServerInput, Timers};
 use crate::message::Message;
@@ -24,14 +24,14 @@ enum State {
 }
 
 impl ServerNonInvite {
-    /// Begins by handing the request to the transaction user.
+    /// Starts by delivering the request to the transaction user.
     pub fn new(request: Message, reliable: bool, timers: Timers) -> Self {
         let mut outbox = Outbox::default();
         outbox.push(Output::Deliver(request));
         Self { state: State::Trying, response: None, timers, reliable, deadline: None, outbox }
     }
 
-    /// Takes one input; poll the outputs after it.
+    /// Handles one input. Poll the outputs afterwards.
     pub fn handle_input(&mut self, now_ms: u64, input: ServerInput) {
         match input {
             ServerInput::Request(_) => self.resend(),
@@ -47,7 +47,7 @@ impl ServerNonInvite {
         self.outbox.poll()
     }
 
-    /// When to give [`ServerInput::Time`].
+    /// When [`ServerInput::Time`] is next due.
     pub fn poll_timeout(&self) -> Option<u64> {
         self.deadline
     }

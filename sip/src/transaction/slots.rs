@@ -1,7 +1,7 @@
-//! The transactions themselves: kept in numbered slots, found by key, woken by time.
+//! Transaction storage: numbered slots, indexed by key, by peer and by deadline.
 //!
-//! The map is only looked up, never walked, so that its order shows nowhere. Its hash is keyed, because peers choose
-//! branches.
+//! The hash maps are never iterated, so their order cannot affect the output. Their hash is keyed, because peers choose
+//! the branches.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::{BuildHasher, DefaultHasher, Hasher};
@@ -16,18 +16,18 @@ use super::server_invite::ServerInvite;
 use super::server_non_invite::ServerNonInvite;
 use crate::message::Message;
 
-/// One of the four, named as the RFC names them.
+/// One of the four transaction state machines of RFC 3261.
 #[allow(clippy::enum_variant_names)]
 #[derive(Clone, Debug)]
 pub(super) enum Machine {
-    /// Boxed, as is its sibling: both are large, and most transactions are not INVITEs.
+    /// Both INVITE machines are boxed: they are large, and most transactions are not INVITEs.
     ClientInvite(Box<ClientInvite>),
     ClientNonInvite(ClientNonInvite),
     ServerInvite(Box<ServerInvite>),
     ServerNonInvite(ServerNonInvite),
 }
 
-/// A transaction, where it speaks to, and when it is to be woken.
+/// A transaction with its peer and its next deadline.
 #[derive(Debug)]
 pub(super) struct Slot<P> {
     pub(super) key: Arc<str>,
@@ -42,12 +42,12 @@ pub(super) struct Slots<P> {
     free: Vec<usize>,
     by_key: HashMap<Arc<str>, usize, Seeded>,
     wakes: BTreeSet<(u64, usize)>,
-    /// Peers fail by the ten thousand.
+    /// Avoids a scan for each failed peer; tens of thousands can fail at once.
     by_peer: HashMap<P, BTreeSet<usize>, Seeded>,
     pub(super) clients: usize,
 }
 
-/// SipHash begun with a seed.
+/// A seeded SipHash.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Seeded(pub(super) u64);
 
@@ -114,7 +114,7 @@ impl<P: Peer> Slots<P> {
         self.free.push(at);
     }
 
-    /// Notes when the slot's machine wants to be woken now.
+    /// Updates the deadline index from the slot's state machine.
     pub(super) fn rewake(&mut self, at: usize) {
         let Some(slot) = self.slots.get_mut(at).and_then(Option::as_mut) else { return };
         let wanted = slot.machine.poll_timeout();
@@ -134,7 +134,7 @@ impl<P: Peer> Slots<P> {
         self.wakes.first().map(|(wake, _)| *wake)
     }
 
-    /// The slot to wake first, if its time has come.
+    /// The slot with the earliest deadline, if that has passed.
     pub(super) fn due(&self, now_ms: u64) -> Option<usize> {
         self.wakes.first().filter(|(wake, _)| *wake <= now_ms).map(|(_, at)| *at)
     }
@@ -147,12 +147,12 @@ impl<P: Peer> Slots<P> {
         }
     }
 
-    /// The slots that speak to this peer, in slot order.
+    /// The slots of this peer's transactions, in slot order.
     pub(super) fn of_peer(&self, peer: &P) -> Vec<usize> {
         self.by_peer.get(peer).into_iter().flatten().copied().collect()
     }
 
-    /// The client transactions whose branch is one of these, in slot order.
+    /// The client transactions whose branch matches, in slot order.
     pub(super) fn clients_of(&self, is_one: impl Fn(&str) -> bool) -> Vec<usize> {
         let taken = self.slots.iter().enumerate();
         let ours = taken.filter(|(_, slot)| {
@@ -161,7 +161,7 @@ impl<P: Peer> Slots<P> {
         ours.map(|(at, _)| at).collect()
     }
 
-    /// The peers' INVITEs that were answered under a To-tag that is one of these, in slot order.
+    /// The INVITE server transactions whose last response has a matching To tag, in slot order.
     pub(super) fn invites_of(&self, is_one: impl Fn(&str) -> bool) -> Vec<usize> {
         let taken = self.slots.iter().enumerate();
         let theirs = taken.filter(|(_, slot)| {

@@ -1,4 +1,4 @@
-//! The table of a node's transactions: matches messages, owns the machines, is bounded.
+//! The bounded transaction table: matches messages to transactions and owns their state machines.
 
 use std::collections::VecDeque;
 use std::hash::BuildHasher;
@@ -18,40 +18,32 @@ use crate::header::Header;
 use crate::message::Message;
 use crate::method::Method;
 
-/// What is to be done, in order.
+/// An output of the table. Outputs must be handled in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output<P> {
     /// Send these bytes.
     Send {
-        /// Where to.
         peer: P,
-        /// A whole message.
+        /// A complete message.
         bytes: Bytes,
     },
-    /// A new request; answer it by [`Table::respond`].
+    /// A new request. Respond with [`Table::respond`].
     Request {
-        /// Its transaction.
         key: ServerKey,
-        /// The request.
         message: Message,
-        /// Who sent it.
         peer: P,
     },
-    /// A response to a request of ours. For an INVITE each 2xx comes, also when it is repeated (RFC 6026).
+    /// A response to one of our requests. Every 2xx to an INVITE is delivered, including retransmissions (RFC 6026).
     Response {
-        /// The request's transaction.
         key: ClientKey,
-        /// The response.
         message: Message,
     },
-    /// An ACK that no transaction takes: it acknowledges a 2xx.
+    /// An ACK for a 2xx, which no transaction absorbs.
     Ack {
-        /// The ACK.
         message: Message,
-        /// Who sent it.
         peer: P,
     },
-    /// The peer cancels an INVITE that has no final response yet; the CANCEL itself is answered already. Answer the
+    /// The peer cancels an INVITE that has no final response yet. The CANCEL has already got its 200; respond to the
     /// INVITE with 487.
     Cancel {
         /// The INVITE's transaction.
@@ -59,34 +51,30 @@ pub enum Output<P> {
         /// The CANCEL, for its Reason.
         message: Message,
     },
-    /// No answer came in time (client), or no ACK for a refusal (server).
+    /// No response arrived in time (client), or no ACK for a non-2xx (server).
     Timeout {
         /// The transaction, which is over.
         key: Key,
     },
     /// The peer can't be reached.
     TransportError {
-        /// The transaction.
         key: Key,
-        /// This one.
         peer: P,
     },
-    /// A response that belongs to no transaction here: late, forged, or meant for a node that was lost. Act on a 2xx
-    /// to an INVITE of a call that was taken over, drop the rest.
+    /// A response that matches no transaction: late, forged, or meant for a failed node. Handle a 2xx to the INVITE of
+    /// a call that was taken over, and drop the rest.
     Stray {
-        /// The response.
         message: Message,
-        /// Who sent it.
         peer: P,
     },
 }
 
-/// How many transactions there may be.
+/// The maximum numbers of transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Begun by peers; one more is answered 503.
+    /// Beyond this, requests get 503.
     pub server_max: usize,
-    /// Begun by us; one more is refused to the caller.
+    /// Beyond this, [`Table::send_request`] fails.
     pub client_max: usize,
 }
 
@@ -105,12 +93,12 @@ pub enum Refusal {
     /// A transaction with this branch and method exists.
     #[error("the branch is in use")]
     BranchInUse,
-    /// A response, an ACK, or a request without a branch of RFC 3261.
-    #[error("no transaction can begin with it")]
+    /// The message is a response, an ACK, or a request without an RFC 3261 branch.
+    #[error("the message cannot start a client transaction")]
     Unfit,
 }
 
-/// The transaction is over or never was.
+/// The transaction has terminated or never existed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("no such transaction")]
 pub struct Gone;
@@ -126,7 +114,7 @@ pub struct Table<P> {
     timers: Timers,
     limits: Limits,
     seed: Seeded,
-    /// The key under construction; kept so that matching allocates nothing.
+    /// A reused buffer for keys, so that matching does not allocate.
     scratch: String,
     refused: u64,
 }
@@ -145,7 +133,7 @@ impl<P: Peer> Table<P> {
         }
     }
 
-    /// Takes a message from a peer. Responses to it go to that same peer.
+    /// Handles a message from a peer. Responses to it go to the same peer.
     pub fn receive(&mut self, now_ms: u64, peer: P, message: Message) {
         if message.is_request() {
             self.receive_request(now_ms, peer, message);
@@ -154,8 +142,8 @@ impl<P: Peer> Table<P> {
         }
     }
 
-    /// Begins a client transaction with a request that has our Via on top. By a CANCEL its INVITE ends too, when nothing final is
-    /// heard for 64 x T1.
+    /// Starts a client transaction for a request that has our Via on top. A CANCEL also makes its INVITE time out if no
+    /// final response arrives within 64 x T1.
     pub fn send_request(&mut self, now_ms: u64, request: Message, peer: P) -> Result<ClientKey, Refusal> {
         let fit =
             request.is_request() && request.method() != &Method::Ack && request.via_top().has_magic_cookie();
@@ -188,30 +176,30 @@ impl<P: Peer> Table<P> {
         Ok(key)
     }
 
-    /// Sends what needs no transaction: the ACK of a 2xx, an answer made without state.
+    /// Sends a message without a transaction: the ACK for a 2xx, or a stateless response.
     pub fn send_stateless(&mut self, message: &Message, peer: P) {
         self.outputs.push_back(Output::Send { peer, bytes: message.bytes().clone() });
     }
 
-    /// Answers a request. While a 2xx to an INVITE waits for its ACK, the call gives it here again.
+    /// Responds to a request. The call passes a 2xx to INVITE here again to retransmit it until the ACK arrives.
     pub fn respond(&mut self, now_ms: u64, key: &ServerKey, response: Message) -> Result<(), Gone> {
         let at = self.slots.find(&key.0).filter(|_| response.is_response()).ok_or(Gone)?;
         self.server_input(now_ms, at, ServerInput::Respond(response));
         Ok(())
     }
 
-    /// Answers a request finally and forgets it, as a stateless server does (RFC 3261 section 8.2.7): for what is cheaper to
-    /// say again than to remember. A copy of the request is a new request, and the ACK of a
-    /// refusal is for nobody.
+    /// Sends a final response and drops the transaction, like a stateless server (RFC 3261 section 8.2.7). Use it for
+    /// responses that are cheaper to rebuild than to store. A retransmission counts as a new request, and the ACK for a
+    /// non-2xx matches nothing.
     pub fn respond_once(&mut self, now_ms: u64, key: &ServerKey, response: Message) -> Result<(), Gone> {
         self.respond(now_ms, key, response)?;
         self.forget(key);
         Ok(())
     }
 
-    /// Cancels an INVITE of ours: now, or when the first provisional response comes; not at all when a final one came.
-    /// `reason` is the value of a Reason header (RFC 3326). The answer to the CANCEL comes as a [`Output::Response`] with
-    /// that method, and is nothing to act on.
+    /// Cancels one of our INVITEs: at once, or after its first provisional response; not at all after a final one.
+    /// `reason` is the value of a Reason header (RFC 3326). The CANCEL's response arrives as an [`Output::Response`]
+    /// with that method, and needs no action.
     pub fn cancel(&mut self, now_ms: u64, key: &ClientKey, reason: Option<&str>) -> Result<(), Gone> {
         let at = self.slots.find(&key.0).ok_or(Gone)?;
         let invite = self.slots.get(at).and_then(|slot| slot.machine.invite()).ok_or(Gone)?;
@@ -220,7 +208,7 @@ impl<P: Peer> Table<P> {
         Ok(())
     }
 
-    /// Tells every transaction with this peer that it can't be reached.
+    /// Reports a transport error to every transaction with this peer.
     pub fn transport_error(&mut self, now_ms: u64, peer: &P) {
         for at in self.slots.of_peer(peer) {
             if let Some(slot) = self.slots.get_mut(at) {
@@ -230,29 +218,29 @@ impl<P: Peer> Table<P> {
         }
     }
 
-    /// Ends our transactions whose branch `is_gone`, without a word to anybody.
+    /// Silently drops the client transactions whose branch matches `is_gone`.
     pub fn abandon(&mut self, is_gone: impl Fn(&str) -> bool) {
         for at in self.slots.clients_of(is_gone) {
             self.slots.remove(at);
         }
     }
 
-    /// Ends the peers' INVITEs that were answered under a To-tag that `is_gone`, without a word to anybody: a refusal that is not
-    /// acknowledged yet is not said again.
+    /// Silently drops the INVITE server transactions whose response has a To tag that matches `is_gone`. An
+    /// unacknowledged non-2xx is not retransmitted.
     pub fn abandon_invites(&mut self, is_gone: impl Fn(&str) -> bool) {
         for at in self.slots.invites_of(is_gone) {
             self.slots.remove(at);
         }
     }
 
-    /// Ends a transaction of a peer's, without a word to anybody. A copy of its request is a new request.
+    /// Silently drops a server transaction. A retransmission of its request counts as a new request.
     pub fn forget(&mut self, key: &ServerKey) {
         if let Some(at) = self.slots.find(&key.0) {
             self.slots.remove(at);
         }
     }
 
-    /// Wakes every transaction whose time has come.
+    /// Fires all expired transaction timers.
     pub fn handle_timeout(&mut self, now_ms: u64) {
         while let Some(at) = self.slots.due(now_ms) {
             if let Some(slot) = self.slots.get_mut(at) {
@@ -272,22 +260,21 @@ impl<P: Peer> Table<P> {
         self.outputs.pop_front()
     }
 
-    /// Whether a transaction of a peer's is here.
+    /// Whether this server transaction exists.
     pub fn knows(&self, key: &ServerKey) -> bool {
         self.slots.find(&key.0).is_some()
     }
 
-    /// How many transactions there are.
+    /// The number of transactions.
     pub fn len(&self) -> usize {
         self.slots.len()
     }
 
-    /// True when there are none.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// How many requests of peers were answered 503 because the table was full, since the start.
+    /// The total number of requests that got 503 because the table was full.
     pub fn refused_total(&self) -> u64 {
         self.refused
     }
@@ -375,7 +362,7 @@ impl<P: Peer> Table<P> {
         self.settle(now_ms, at);
     }
 
-    /// A To-tag that is the same for each copy of a request (RFC 3261 section 8.2.7).
+    /// A To tag that is the same for every retransmission of a request (RFC 3261 section 8.2.7).
     pub fn stateless_tag(&self, request: &Message) -> String {
         let names = (request.call_id(), request.via_top().branch, request.from().tag());
         format!("{:016x}", self.seed.hash_one(names))
@@ -383,7 +370,7 @@ impl<P: Peer> Table<P> {
 
     fn receive_response(&mut self, now_ms: u64, peer: P, response: Message) {
         write_client(&mut self.scratch, &response);
-        // More than our own Via: it was meant for somebody else (RFC 3261 section 8.1.3.3).
+        // A response with more than one Via was misrouted (RFC 3261 section 8.1.3.3).
         let ours = response.values(Header::Via).nth(1).is_none();
         match self.slots.find(&self.scratch).filter(|_| ours) {
             Some(at) => self.client_input(now_ms, at, ClientInput::Response(response)),
@@ -405,7 +392,7 @@ impl<P: Peer> Table<P> {
         self.settle(now_ms, at);
     }
 
-    /// Carries a machine's outputs on, and notes its timer.
+    /// Drains a transaction's outputs and reschedules its timer.
     fn settle(&mut self, now_ms: u64, at: usize) {
         let mut cancel = None;
         while let Some(slot) = self.slots.get_mut(at) {
@@ -418,13 +405,13 @@ impl<P: Peer> Table<P> {
         }
         self.slots.rewake(at);
         if let Some((cancel, peer)) = cancel {
-            // Refused by a full table: the INVITE's own deadline ends it.
+            // If the table is full, the INVITE ends at its own deadline.
             let _refused = self.send_request(now_ms, cancel, peer);
         }
     }
 }
 
-/// A machine's output in the words of the table.
+/// Converts a state machine's output to a table output.
 fn outward<P: Peer>(slot: &Slot<P>, output: MachineOutput) -> Option<Output<P>> {
     let peer = || slot.peer.clone();
     Some(match output {

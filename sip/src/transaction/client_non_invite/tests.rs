@@ -24,7 +24,8 @@ fn answer(machine: &mut ClientNonInvite, now: u64, status: u16) -> Vec<Output> {
     after(machine, now, ClientInput::Response(response(&bye(), status)))
 }
 
-/// When it sends again from now on, until something else comes out.
+/// Runs the timers until an output other than a retransmission. Returns the retransmission times, the end time and the
+/// last outputs.
 fn resends(machine: &mut ClientNonInvite) -> (Vec<u64>, u64, Vec<Output>) {
     let mut sent_at = Vec::new();
     loop {

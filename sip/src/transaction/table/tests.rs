@@ -285,10 +285,10 @@ fn what_is_answered_once_is_forgotten_and_said_no_second_time() {
     table.respond_once(5, &key, later.clone()).unwrap();
     assert_eq!((outputs(&mut table), table.len(), table.poll_timeout()), (vec![send(ANN, &later)], 0, None));
     let again = Output::Request { key, message: register.clone(), peer: ANN };
-    assert_eq!(received(&mut table, &register), [again], "a copy is a new request");
+    assert_eq!(received(&mut table, &register), [again], "a retransmission is a new request");
     let invite = request("INVITE", "z9hG4bK2");
     received(&mut table, &invite);
     table.respond_once(5, &ServerKey::of(&invite), response(&invite, 486)).unwrap();
     outputs(&mut table);
-    assert_eq!((table.len(), table.poll_timeout()), (1, None), "a forged sender gets one answer");
+    assert_eq!((table.len(), table.poll_timeout()), (1, None), "a spoofed source gets only one response");
 }
