@@ -1,7 +1,8 @@
-//! What the invoices of a month cost: 100 tenants with 1,000 calls each, added up, written and printed as PDF. One JSON line.
+//! Benchmarks monthly invoicing: sums, serialises and renders as PDF the invoices of 100 tenants with 1,000 calls each.
+//! Prints one line of JSON.
 //!
 //! `cargo run --release -p tandem-billing --example month [TENANTS] [CALLS]`
-#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it measures")]
+#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "a benchmark needs the real clock")]
 
 use std::time::Instant;
 

@@ -9,108 +9,120 @@ use serde::{Deserialize, Serialize};
 use tandem_state::{Cdr, Charge, ClusterTime, Quality, State};
 use utoipa::ToSchema;
 
-/// One attempt from one party to one destination.
+/// A call detail record (CDR): one attempt to connect a caller to one destination. A call that tries several
+/// destinations has several CDRs.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 pub struct CdrView {
-    /// `<call>-<attempt>`.
+    /// CDR ID. The call ID and the attempt number, joined by a hyphen. Use it to deduplicate CDRs.
+    /// Example: `"5f0c2a9e7b1d4c38a6e2f91b03d7c845-1"`.
     pub id: String,
-    /// Kept over transfers.
+    /// Interaction ID. Links the calls of one conversation across transfers.
+    /// Example: `"5f0c2a9e7b1d4c38a6e2f91b03d7c845"`.
     pub interaction: String,
-    /// The call.
+    /// Call ID. Tandem's ID of the call, which all of its attempts share. It is not the SIP Call-ID.
+    /// Example: `"5f0c2a9e7b1d4c38a6e2f91b03d7c845"`.
     pub call: String,
-    /// Which attempt of it, from 1.
+    /// Attempt number. The number of this attempt within the call, starting at 1. Example: `1`.
     pub attempt: u32,
-    /// Whose.
+    /// Tenant. The name of the tenant that the call belongs to. Example: `"acme"`.
     pub tenant: String,
-    /// `internal`, `inbound` or `outbound`.
+    /// Direction. `internal` within the tenant, `inbound` from the PSTN, or `outbound` to the PSTN.
+    /// Example: `"outbound"`.
     pub direction: String,
-    /// Who called, a bare number.
+    /// Calling number. An extension or a phone number, not a SIP URI. For an outbound call, this is the tenant's number
+    /// that is charged. Example: `"101"`.
     pub from: String,
-    /// The caller's name, empty when unknown.
+    /// Caller name. The caller's display name, or empty if it is unknown. Example: `"Alice Smith"`.
     pub from_name: String,
-    /// Who was called, a bare number.
+    /// Called number. An extension or a phone number, not a SIP URI. Example: `"+442079460000"`.
     pub to: String,
-    /// The callee's name, empty when unknown.
+    /// Callee name. The called party's display name, or empty if it is unknown. Example: `"Bob Jones"`.
     pub to_name: String,
-    /// When it began.
+    /// Start time. When the attempt started, in UTC.
     #[schema(format = DateTime)]
     pub start: String,
-    /// When it was answered.
+    /// Answer time. When the attempt was answered, in UTC, or `null` if it was not.
     #[schema(format = DateTime)]
     pub answer: Option<String>,
-    /// When it ended.
+    /// End time. When the attempt ended, in UTC.
     #[schema(format = DateTime)]
     pub end: String,
-    /// Start to end, ringing included.
+    /// Duration. Seconds from start to end, including ringing. Example: `68`.
     pub duration_s: u32,
-    /// Answer to end; 0 when not answered.
+    /// Billed duration. Seconds from answer to end (billsec), or 0 if the attempt was not answered. Example: `61`.
     pub billed_s: u32,
-    /// A decimal string; `null` when free of charge.
+    /// Cost. The tenant's charge, as a decimal string with up to six places, or `null` if the attempt is free of
+    /// charge. Example: `"0.0122"`.
     pub cost: Option<String>,
-    /// ISO 4217.
+    /// Currency. The ISO 4217 code of the cost's currency. Example: `"GBP"`.
     pub currency: String,
-    /// `answered` or `not_answered`.
+    /// Status. `answered` or `not_answered`. Example: `"answered"`.
     pub status: String,
-    /// Why it ended, such as `normal_clearing` or `busy`.
+    /// Hangup cause. Why the attempt ended, such as `normal_clearing`, `busy` or `no_answer`.
+    /// Example: `"normal_clearing"`.
     pub cause: String,
-    /// The carrier, empty inside.
+    /// Trunk. The name of the trunk that carried the attempt, or empty for an internal call. Example: `"carrier-a"`.
     pub trunk: String,
-    /// The owner at the end.
+    /// Node. The name of the node that owned the call when the attempt ended. Example: `"n1"`.
     pub node: String,
-    /// The ownership at the end.
+    /// Call epoch. The call's ownership counter when the attempt ended. It increases each time the call moves to
+    /// another node. Example: `1`.
     pub epoch: u64,
-    /// Media figures, when there were any.
+    /// Media quality. RTP statistics, or `null` if there are none.
     pub quality: Option<QualityView>,
-    /// How the tenant's cost came about; left out when the call had no price.
+    /// Tariff. The rate from which the cost was calculated. Omitted if the attempt was not rated, and not part of the
+    /// CSV and classic layouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tariff: Option<TariffView>,
 }
 
-/// The price of a call as it was when the call began. Amounts are decimal strings.
+/// The rate of a call, as it was when the call started. Amounts are decimal strings in the CDR's currency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TariffView {
-    /// The price list.
+    /// Rate deck. The name of the rate deck that priced the call. Example: `"retail-gbp"`.
     pub rate_deck: String,
-    /// Since when its imported version was in force; `null`: the rates of the configuration counted.
+    /// Rate deck version. When the imported version of the deck took effect, or `null` if the deck's configured `rates`
+    /// applied.
     #[schema(format = DateTime)]
     pub version: Option<String>,
-    /// The row that matched.
+    /// Prefix. The E.164 prefix of the rate that matched. Example: `"+44"`.
     pub prefix: String,
-    /// The kind of number, such as `domestic`.
+    /// Number class. The kind of destination, such as `domestic`, `mobile` or `premium`. Example: `"domestic"`.
     pub class: String,
-    /// For 60 seconds.
+    /// Price per minute. The price of 60 seconds at the start of the call. Example: `"0.012"`.
     pub per_minute: String,
-    /// Other prices of a minute that began during the call, by their times.
+    /// Later prices. Peak or off-peak prices per minute that took effect during the call, keyed by the time of the
+    /// change. Example: `{"2026-12-21T18:00:00.000Z": "0.008"}`.
     pub later: BTreeMap<String, String>,
-    /// For the connection.
+    /// Connection fee. A fixed charge for an answered call. Example: `"0.10"`.
     pub connect: String,
-    /// The least that the answered call cost.
+    /// Minimum charge. The lowest cost of an answered call. Example: `"0.05"`.
     pub minimum: String,
-    /// How talk was counted, such as `60/1`.
+    /// Billing increments. The first and the subsequent increment, in seconds. Example: `"60/1"`.
     pub increments: String,
-    /// Seconds that free minutes paid.
+    /// Free seconds. The billed seconds that a plan's free minutes covered. Example: `0`.
     pub free_s: u32,
 }
 
-/// Media figures, the worse of both directions.
+/// The RTP quality of a call. MOS, loss, jitter and gap are those of the worse direction.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QualityView {
-    /// Mean opinion score times 100.
+    /// MOS. The estimated mean opinion score, multiplied by 100. Example: `438`.
     pub mos_x100: u16,
-    /// Packets lost per million.
+    /// Packet loss. Lost packets per million. Example: `1200`.
     pub loss_ppm: u32,
-    /// Interarrival jitter in microseconds.
+    /// Jitter. The interarrival jitter (RFC 3550), in microseconds. Example: `2500`.
     pub jitter_us: u32,
-    /// The longest silence on the wire in milliseconds.
+    /// Longest gap. The longest time without an RTP packet, in milliseconds. Example: `60`.
     pub longest_gap_ms: u32,
-    /// Packets from the caller.
+    /// Caller packets. The number of RTP packets received from the caller. Example: `3050`.
     pub caller_packets: u64,
-    /// Packets from the callee.
+    /// Callee packets. The number of RTP packets received from the callee. Example: `3048`.
     pub callee_packets: u64,
 }
 
 impl CdrView {
-    /// Names are those of the present configuration.
+    /// Resolves the tenant and node names from the current state.
     pub fn of(state: &State, cdr: &Cdr) -> CdrView {
         let status = if cdr.answer.is_some() { "answered" } else { "not_answered" };
         CdrView {

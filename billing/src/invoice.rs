@@ -1,6 +1,6 @@
-//! Invoices: what stands on them, and how they look on paper.
+//! Invoices: their content and their PDF form.
 //!
-//! A [`Document`] is kept as JSON; with its number it always gives the same PDF.
+//! A [`Document`] is stored as JSON. The same document and invoice number always give a byte-identical PDF.
 
 mod pdf;
 
@@ -13,83 +13,78 @@ use tandem_state::billing::money::Money;
 use tandem_state::config::{Billing, Issuer};
 use tandem_state::{Cdr, ClusterTime, EntryKind, LedgerEntry, Month, NumberClass, State, TenantId};
 
-/// What stands on an invoice, but for its number.
+/// The content of an invoice, without its number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Document {
     /// The tenant's name in the configuration.
     pub tenant: String,
-    /// Who writes it, line by line.
+    /// The issuer's address lines.
     pub issuer: Vec<String>,
-    /// What stands at its foot.
+    /// The page footer.
     pub foot: String,
-    /// Whom it is for, line by line.
+    /// The recipient's address lines.
     pub address: Vec<String>,
     /// ISO 4217.
     pub currency: String,
-    /// The day on which it was written.
+    /// The date of issue.
     #[serde(default)]
     pub issued: String,
-    /// The first day of the month, such as `2026-12-01`.
+    /// The first day of the billed month, such as `2026-12-01`.
     pub from: String,
-    /// And the last.
+    /// The last day of the billed month.
     pub until: String,
-    /// Calls, by the kind of number.
+    /// Calls, by number class.
     pub usage: Vec<Usage>,
-    /// What calls cost more, or less, since they were rated anew in this month.
+    /// The difference, positive or negative, from calls that were re-rated in this month.
     #[serde(default, skip_serializing_if = "is_nothing")]
     pub rated_anew: Money,
-    /// What the provider gave back in this month; below zero.
+    /// Refunds in this month, as a negative amount.
     #[serde(default, skip_serializing_if = "is_nothing")]
     pub refunds: Money,
-    /// What is paid by the month.
+    /// Monthly fees.
     pub plans: Vec<Had>,
-    /// All of it.
+    /// Includes tax.
     pub total: Money,
-    /// In percent.
     pub tax_percent: Money,
-    /// So much of the total is tax.
+    /// The tax that `total` includes.
     pub tax: Money,
 }
 
-/// Calls to one kind of numbers.
+/// An invoice line for the calls to one number class.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Usage {
-    /// Which.
     pub class: NumberClass,
-    /// That were answered.
+    /// Answered calls.
     pub calls: u64,
-    /// Their talk.
+    /// Billed seconds.
     pub seconds: u64,
-    /// What they cost.
     pub cost: Money,
 }
 
-/// A plan that a tenant had.
+/// An invoice line for a plan's monthly fee.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Had {
-    /// Which.
     pub plan: String,
-    /// The first day of it in this month.
+    /// The plan's first day in this month.
     pub from: String,
-    /// And the last.
+    /// The plan's last day in this month.
     pub until: String,
-    /// What it cost.
     pub cost: Money,
 }
 
-/// The calls of a month, added up one by one.
+/// Accumulates a month's CDRs and ledger corrections.
 #[derive(Debug, Clone, Default)]
 pub struct Calls {
     by_class: BTreeMap<NumberClass, (u64, u64, i64)>,
-    /// What earlier calls cost more since they were rated anew.
+    /// The additional cost of earlier calls that were re-rated.
     rated_anew: i64,
-    /// Below zero.
+    /// Negative.
     refunds: i64,
 }
 
 impl Calls {
-    /// One more, at the price of this tenant: whose it is, or who resells it. What costs nothing and used no free minutes stands on no
-    /// invoice.
+    /// Adds a CDR at the price for `of`, which is the call's tenant or its reseller. A call that costs nothing and used
+    /// no free minutes is not invoiced.
     pub fn add(&mut self, cdr: &Cdr, of: TenantId) {
         let own = cdr.charge.as_ref().filter(|_| cdr.tenant == of).map(|charge| (cdr.cost, charge));
         let resold = || cdr.charge.as_ref()?.levels().find(|level| level.by == of);
@@ -101,7 +96,7 @@ impl Calls {
         *sum = sum.saturating_add(cost.0);
     }
 
-    /// Counts an entry of the ledger that changes what was charged: a refund, or a call that was rated anew.
+    /// Adds a ledger entry if it corrects an earlier charge: a refund or a re-rated call.
     pub fn correct(&mut self, LedgerEntry { entry, .. }: &LedgerEntry) {
         let sum = match entry.kind {
             EntryKind::Call if !entry.reason.is_empty() => &mut self.rated_anew,
@@ -115,7 +110,7 @@ impl Calls {
         *sum = sum.saturating_sub(entry.amount.0);
     }
 
-    /// What all of them cost.
+    /// The cost of all calls, including corrections.
     pub fn cost(&self) -> Money {
         let corrections = self.rated_anew.saturating_add(self.refunds);
         Money(self.by_class.values().fold(corrections, |sum, (_, _, cost)| sum.saturating_add(*cost)))
@@ -123,7 +118,8 @@ impl Calls {
 }
 
 impl Document {
-    /// The invoice of a month; `None`: there is nothing to pay, or the tenant wants none.
+    /// Builds the invoice for a month. Returns `None` if there is nothing to invoice or the tenant has no `invoices`
+    /// settings.
     pub fn of(state: &State, tenant: TenantId, month: &Month, calls: &Calls) -> Option<Document> {
         let config = state.tenant(tenant)?;
         let Billing { issuer, address, tax_percent, .. } = config.account.as_ref()?.invoices.as_ref()?;
@@ -165,28 +161,28 @@ impl Document {
         })
     }
 
-    /// The lines that stand behind calls and plans, each with its name.
+    /// The labelled correction lines, which follow the calls and plans.
     pub fn corrections(&self) -> impl Iterator<Item = (&'static str, Money)> {
         let all = [("Earlier calls, rated anew", self.rated_anew), ("Refunds", self.refunds)];
         all.into_iter().filter(|(_, amount)| !is_nothing(amount))
     }
 
-    /// The total without its tax.
+    /// The total without tax.
     pub fn net(&self) -> Money {
         Money(self.total.0.saturating_sub(self.tax.0))
     }
 
-    /// As it is kept.
+    /// Serialises the document for storage.
     pub fn bytes(&self) -> Vec<u8> {
         serde_json::to_vec_pretty(self).unwrap_or_default()
     }
 
-    /// Of what is kept.
+    /// Parses a stored document.
     pub fn read(bytes: &[u8]) -> Option<Document> {
         serde_json::from_slice(bytes).ok()
     }
 
-    /// As it is printed. `None` never happens, but for a fault in a library.
+    /// Renders the PDF. Returns `None` only if the font or PDF library fails.
     pub fn pdf(&self, number: &str) -> Option<Vec<u8>> {
         pdf::print(self, number)
     }
@@ -196,7 +192,8 @@ fn is_nothing(amount: &Money) -> bool {
     *amount == Money(0)
 }
 
-/// The day of a moment, or the one that ended just before it.
+/// The local date at `at`. With `is_end`, `at` is an exclusive bound, and the date is that of the preceding
+/// millisecond.
 fn day(zone: &TimeZone, at: ClusterTime, is_end: bool) -> String {
     let ms = i64::try_from(at.0).unwrap_or(i64::MAX);
     let at = Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX);
@@ -204,21 +201,21 @@ fn day(zone: &TimeZone, at: ClusterTime, is_end: bool) -> String {
     zone.to_datetime(at).date().to_string()
 }
 
-/// The tax in a price that contains it, to the nearest 1/1,000,000.
+/// The tax included in a gross amount, rounded to the nearest 0.000001.
 fn contained(total: Money, percent: Money) -> Money {
     let (percent, whole) = (i128::from(percent.0), 100_000_000 + i128::from(percent.0));
     let tax = (i128::from(total.0) * percent * 2 + whole).div_euclid(2 * whole);
     Money(i64::try_from(tax).unwrap_or(0))
 }
 
-/// A call belongs to the month in which it begins: those that go on are waited for.
+/// Whether all calls of the month have ended. A call belongs to the month in which it starts.
 pub fn is_complete(view: &State, tenant: TenantId, month: &Month) -> bool {
     let all = billed_tenants(view, tenant);
     let uses = all.iter().any(|one| view.tenants.usage.get(one).is_some_and(|usage| usage.calls > 0));
     !uses || !view.calls.active.values().any(|call| all.contains(&call.tenant) && call.start < month.until)
 }
 
-/// Whose calls a tenant pays: its own, and those of the tenants whom it resells to.
+/// The tenants whose calls `tenant` pays for: itself and, for a reseller, its customers.
 pub fn billed_tenants(view: &State, tenant: TenantId) -> Vec<TenantId> {
     let name = view.tenant(tenant).map_or("", |config| config.name.as_str());
     std::iter::once(tenant).chain(view.sold_by(name).map(|(id, _)| id)).collect()

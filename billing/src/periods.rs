@@ -1,13 +1,14 @@
-//! Days and months of accounts: they turn at midnight in the tenant's time zone, and the log is told when that is.
+//! Billing periods: an account's day and month roll over at midnight in the tenant's time zone. This module computes
+//! the boundaries that the leader commits to the Raft log.
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Zoned};
 use tandem_state::{Account, ClusterTime, Periods, State, TenantId};
 
-/// Those that are to be opened by one command.
+/// The most accounts whose periods one command opens.
 const AT_ONCE: usize = 500;
 
-/// The periods that are to be opened now.
+/// The new periods of the accounts whose day or month has ended.
 pub fn due(view: &State, now: ClusterTime) -> Vec<Periods> {
     let is_over = |account: &Account| account.day.ends.min(account.month.ends) <= now;
     let over = view.billing.accounts.iter().filter(|(_, account)| is_over(account));
@@ -39,7 +40,7 @@ mod tests {
         ms(&time.parse::<Timestamp>().unwrap().to_zoned(TimeZone::UTC)).unwrap()
     }
 
-    /// A tenant in this zone with an account.
+    /// A state with one tenant that has this time zone and an account.
     fn state(timezone: &str) -> State {
         let tenant = Tenant {
             name: "acme".into(),
@@ -62,9 +63,9 @@ mod tests {
         for (zone, now, day, month, begun) in [
             ("UTC", "2026-12-23T10", "2026-12-24T00", "2027-01-01T00", "2026-12-01T00"),
             ("America/New_York", "2026-12-24T03", "2026-12-24T05", "2027-01-01T05", "2026-12-01T05"),
-            // 25 hours.
+            // DST ends: the day has 25 hours.
             ("Europe/Berlin", "2026-10-24T22", "2026-10-25T23", "2026-10-31T23", "2026-09-30T22"),
-            // There is no midnight: the day begins at one o'clock.
+            // DST skips midnight: the day starts at 01:00.
             ("America/Havana", "2026-03-08T03", "2026-03-08T05", "2026-04-01T04", "2026-03-01T05"),
         ] {
             let at = |hour: &str| at(&format!("{hour}:00:00Z"));

@@ -1,4 +1,4 @@
-//! A caller who is to press something: menus and questions for digits have this in common.
+//! DTMF input with retries, shared by the `menu`, `collect` and `room` steps.
 
 use tandem_encoding::Record;
 
@@ -7,18 +7,17 @@ use crate::prompt::Prompt;
 use crate::step::Wish;
 use crate::variables::Typed;
 
-/// Where he is.
+/// The progress of a caller's DTMF input.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Typing {
-    /// How often he said nothing, or nothing that there is.
+    /// Tries that ended with a timeout or invalid input.
     #[n(1)]
     missed: u32,
-    /// What he has pressed so far.
     #[n(2)]
     typed: Typed,
 }
 
-/// The settings that such steps share.
+/// Validates the settings that `menu` and `collect` share.
 pub(crate) fn check(prompt: &Prompt, tries: u32, timeout: Span) -> Result<(), String> {
     if prompt.name().is_empty() {
         return Err("has no prompt".to_owned());
@@ -39,12 +38,12 @@ impl Typing {
         self.typed.0.push(digit);
     }
 
-    /// What was pressed, which counts for nothing from now on.
+    /// Returns the digits entered so far, and clears them.
     pub(crate) fn take(&mut self) -> String {
         std::mem::take(&mut self.typed.0)
     }
 
-    /// He hears something again, until his tries are used up.
+    /// Counts a failed try. Plays `again`, or ends the step with `outcome` after the last try.
     pub(crate) fn missed(&mut self, tries: u32, outcome: &str, again: Vec<Prompt>) -> Vec<Wish> {
         self.missed += 1;
         self.take();

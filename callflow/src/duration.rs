@@ -1,4 +1,4 @@
-//! Lengths of time, as people write them.
+//! Durations in the notation of the configuration, such as `20s`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,15 +6,14 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tandem_encoding::Record;
 
-/// A length of time in ms, written `20s`, `500ms`, `2m`, `1h` or `30d`.
+/// A duration in milliseconds, written as `20s`, `500ms`, `2m`, `1h` or `30d`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record)]
 pub struct Span(pub u64);
 
-/// The units, the largest first, each with its ms.
+/// Each unit with its length in milliseconds, largest first.
 const UNITS: [(&str, u64); 5] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000), ("ms", 1)];
 
 impl Span {
-    /// So many seconds.
     pub const fn seconds(seconds: u64) -> Span {
         Span(seconds * 1_000)
     }
@@ -38,7 +37,7 @@ impl FromStr for Span {
         let (number, unit) = text.split_at(split);
         let ms = UNITS.into_iter().find(|(name, _)| *name == unit).map(|(_, ms)| ms);
         let whole = ms.and_then(|ms| number.parse::<u64>().ok()?.checked_mul(ms));
-        whole.map(Span).ok_or_else(|| format!("{text:?} is no length of time such as 20s, 500ms or 2m"))
+        whole.map(Span).ok_or_else(|| format!("{text:?} is not a duration such as 20s, 500ms or 2m"))
     }
 }
 

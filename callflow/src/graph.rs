@@ -1,17 +1,18 @@
-//! The graph of a flow: whether it can be followed, and following it.
+//! Validates the graph of a call flow, and runs a call through it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::step::{Event, Question, Stand, Step, Wish};
 use crate::variables::Values;
 
-/// Steps of a flow at most.
+/// The most steps in one call flow.
 pub const STEPS_MAX: usize = 200;
 
-/// Which step follows on which outcome.
+/// Maps outcomes to the names of the next steps.
 pub type Then = BTreeMap<String, String>;
 
-/// Whether a flow can be followed from its start to an end, whatever happens. Gives the field that is at fault, and why.
+/// Validates a call flow: its steps, transitions and variables, and that no loop can spin. The error has the invalid
+/// field and the reason.
 pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'static str, String)> {
     let wrong = |why: String| Err(("steps", why));
     if steps.len() > STEPS_MAX {
@@ -51,13 +52,14 @@ pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'stati
     }
 }
 
-/// Whether a step, or an outcome, can be called so.
+/// Whether `text` is a valid name for a step or an outcome.
 pub(crate) fn is_name(text: &str) -> bool {
     (1..=63).contains(&text.len())
         && text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
 }
 
-/// Steps that can follow each other for ever without anybody hearing, waiting or pressing anything; the first is named again at the end.
+/// Finds a loop of steps that can repeat without playing a prompt or waiting. The result repeats the first step at its
+/// end.
 fn circle(steps: &BTreeMap<String, Step>) -> Option<Vec<&str>> {
     let mut harmless = BTreeSet::new();
     steps.keys().find_map(|name| walk(steps, &mut Vec::new(), &mut harmless, name))
@@ -85,18 +87,18 @@ fn walk<'a>(
     found
 }
 
-/// Where a call is in a flow.
+/// A call's current step in a call flow, with the step's state and the call's variables.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Progress {
     at: String,
     stand: Stand,
     values: Values,
-    /// The steps that were gone back to for values that another node knew; `None`: no other had the call.
+    /// The steps that were re-entered to recover variables after a takeover. `None` if the call was not taken over.
     gone_back_to: Option<BTreeSet<String>>,
 }
 
 impl Progress {
-    /// At a step; with what the log had of it, if another node was there before.
+    /// Starts at the step `name`. After a takeover, `state` is the step's replicated state.
     pub fn at(steps: &BTreeMap<String, Step>, name: &str, stand: Option<Stand>) -> Option<Progress> {
         let step = steps.get(name)?;
         let gone_back_to = stand.as_ref().map(|_| BTreeSet::new());
@@ -104,21 +106,21 @@ impl Progress {
         Some(Progress { at: name.to_owned(), stand, values: Values::default(), gone_back_to })
     }
 
-    /// The name of the step.
+    /// The name of the current step.
     pub fn step(&self) -> &str {
         &self.at
     }
 
-    /// What the log keeps of it.
+    /// The replicated state of the current step.
     pub fn stand(&self) -> &Stand {
         &self.stand
     }
 
-    /// Tells the step what happened. Where it ends and another follows, that has begun: [`Wish::Enter`] stands between their wishes.
-    /// A step that ends and has no successor leaves its [`Wish::End`] as the last.
+    /// Passes an event to the current step. If the step ends and has a next step, that one starts, and
+    /// [`Action::Enter`] separates their actions. If it has none, the last action is [`Action::End`].
     pub fn take(&mut self, steps: &BTreeMap<String, Step>, event: Event) -> Vec<Wish> {
         let (mut wishes, mut event) = (Vec::new(), event);
-        // No chain of steps that take no time is longer than there are steps.
+        // A valid call flow has no immediate loop, so the number of steps bounds this chain.
         for _ in 0..=steps.len() {
             if event == Event::Began {
                 self.go_back_for_values(steps);
@@ -138,8 +140,8 @@ impl Progress {
         wishes
     }
 
-    /// The values of a caller are at his node alone. Who goes on with his call asks for those that a step needs: once by each step that
-    /// gives them.
+    /// Variables are not replicated. After a takeover, this goes back to the step that sets a missing variable, at most
+    /// once for each such step.
     fn go_back_for_values(&mut self, steps: &BTreeMap<String, Step>) {
         let Some(gone_back_to) = &mut self.gone_back_to else { return };
         while let Some(needed) = steps.get(&self.at).map(Step::needs)
@@ -151,7 +153,7 @@ impl Progress {
         }
     }
 
-    /// What comes of a wish that is about values.
+    /// Executes or resolves an action that involves variables, and passes other actions through.
     fn with_values(&mut self, wish: Wish) -> Option<Wish> {
         Some(match wish {
             Wish::Keep(name, value) => {
@@ -220,7 +222,7 @@ mod tests {
         assert_eq!(
             progress.take(&steps, Event::Unanswered("busy")),
             [Wish::End("busy".into())],
-            "nothing follows"
+            "`sales` has no next step"
         );
     }
 

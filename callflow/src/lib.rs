@@ -1,11 +1,11 @@
-//! Flows: what a call does before two people talk, as a tenant wrote it. A flow is a graph of named [steps](Step); each has
-//! settings, ends with an *outcome*, and the flow names the step that follows on it.
+//! Call flows: a tenant's IVR, auto attendant or dialplan, which handles a call until it connects. A call flow is a
+//! graph of named [steps](Step). Each step has settings and ends with an *outcome*, which selects the next step.
 //!
-//! One more kind of step is a file in `step/` and a row in [`for_each_kind`]. The file has its settings, which the apply
-//! file and the API take; what the log keeps of it while it runs; and what it does: events come in, [`Wish`]es go out.
+//! To add a kind of step, add a file in `step/` and a row in [`for_each_kind`]. The file defines the step's settings
+//! for the apply file and the API, its replicated state, and a function that turns events into [`Action`]s.
 //!
-//! It must never know: legs, SIP, sound, clocks, whose call it is. Whoever runs a step carries its wishes out. Start reading at
-//! [`step`], then [`graph`].
+//! This crate never knows legs, SIP, media, clocks or the caller's identity. The code that runs a step executes its
+//! actions. Start reading at [`step`], then [`graph`].
 
 mod dtmf_input;
 pub mod duration;

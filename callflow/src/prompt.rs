@@ -1,23 +1,23 @@
-//! What callers hear: recordings of the tenant's, or one of those that ship with the product.
+//! Prompts: audio files that a tenant uploads, or that ship with Tandem.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tandem_encoding::Record;
 
-/// Names a recording: the tenant's own of that name, or else the shipped one.
+/// The name of a prompt. A tenant's upload overrides a shipped prompt of the same name.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Prompt {
-    /// The tenant's. It has to be there.
+    /// No prompt of this name ships, so the tenant must have uploaded one.
     #[n(1)]
     Own(#[n(1)] String),
-    /// One of this name ships, so that there always is one. Releases may ship different ones: this is decided where the name comes in,
-    /// and stands in the log.
+    /// A prompt of this name ships. Releases can ship different prompts, so the variant is chosen when the name is
+    /// parsed, and is stored in the Raft log.
     #[n(2)]
     Shipped(#[n(1)] String),
 }
 
 macro_rules! shipped {
     ($($name:literal)*) => {
-        /// Each with its file: a WAV of one channel.
+        /// The name and mono WAV file of each shipped prompt.
         const SHIPPED: &[(&str, &[u8])] =
             &[$(($name, include_bytes!(concat!("../../prompts/en/", $name, ".wav")))),*];
     };
@@ -88,23 +88,21 @@ shipped! {
     "say-u" "say-v" "say-w" "say-x" "say-y" "say-z"
 }
 
-/// The file of a recording that ships.
+/// The WAV file of a shipped prompt.
 pub fn shipped(name: &str) -> Option<&'static [u8]> {
     SHIPPED.iter().find(|(shipped, _)| *shipped == name).map(|(_, file)| *file)
 }
 
-/// All that ship, each with its file.
+/// The names and WAV files of all shipped prompts.
 pub fn all_shipped() -> impl Iterator<Item = (&'static str, &'static [u8])> {
     SHIPPED.iter().copied()
 }
 
 impl Prompt {
-    /// One that ships.
     pub(crate) fn of_product(name: &str) -> Prompt {
         Prompt::Shipped(name.to_owned())
     }
 
-    /// Its name.
     pub fn name(&self) -> &str {
         match self {
             Prompt::Own(name) | Prompt::Shipped(name) => name,
@@ -118,7 +116,7 @@ impl From<String> for Prompt {
     }
 }
 
-/// None, which no step may have.
+/// An empty name, which validation rejects.
 impl Default for Prompt {
     fn default() -> Self {
         Prompt::Own(String::new())

@@ -1,4 +1,5 @@
-//! What a caller would go through, without a call. The steps themselves run; somebody who is made up hears, presses keys and waits.
+//! Call flow simulation (dry run). Runs the real steps against a scripted caller, without a call, media or HTTP
+//! requests.
 
 use std::collections::BTreeMap;
 
@@ -8,42 +9,41 @@ use crate::graph::Progress;
 use crate::prompt::Prompt;
 use crate::step::{Answer, Door, Event, Mail, Step, Turn, Wish};
 
-/// Who calls, and what he meets.
+/// The script of a simulated call.
 #[derive(Clone, Copy)]
 pub struct Caller<'a> {
-    /// What the clock shows where the tenant is.
+    /// The time in the tenant's time zone.
     pub at: DateTime,
-    /// What he presses: a key whenever he is waited for.
+    /// DTMF input: the caller presses the next key each time that a step waits.
     pub keys: &'a str,
-    /// How it ends when these ring, such as `busy`; `None`: one of them answers.
+    /// The outcome of dialling these numbers, such as `busy`, or `None` if one of them answers.
     pub unanswered: &'a dyn Fn(&[String]) -> Option<&'static str>,
-    /// What servers say: an outcome of the steps that ask them. `None`: the first that the step knows.
+    /// The outcome that webhooks return. `None` uses the first outcome in the step's `then` other than `failed`.
     pub server: Option<&'a str>,
 }
 
-/// Something that happens to him.
+/// One line of the simulation's transcript.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Happening {
-    /// In this step.
     pub step: String,
-    /// For people.
+    /// Human-readable text.
     pub what: String,
-    /// The numbers that are called by it.
+    /// The numbers that this action dials.
     pub rung: Vec<String>,
 }
 
-/// What he does next, or what is done to him.
+/// How the simulation continues after an action.
 enum Next {
     Event(Event),
-    /// A key, or the time runs out.
+    /// The caller presses the next key. If none is left, the timer expires.
     Waits,
     Over,
 }
 
-/// A flow may go round and round until its caller has enough.
+/// Bounds the simulation, because a call flow can loop until the caller hangs up.
 const EVENTS_MAX: usize = 200;
 
-/// Lets somebody walk through a flow.
+/// Simulates a call through a call flow and returns the transcript.
 pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>) -> Vec<Happening> {
     let mut told = Vec::new();
     let Some(mut progress) = Progress::at(steps, start, None) else { return told };
@@ -62,7 +62,7 @@ pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>
             told.extend(what.map(|what| Happening { step: step.clone(), what, rung }));
             next = match (then, next) {
                 (None, next) => next,
-                // Whoever rings is waited for, whatever else may happen until he answers.
+                // The result of a dial takes precedence over a timer that was set after it.
                 (Some(Next::Waits), next @ Some(Next::Over | Next::Event(Event::Unanswered(_)))) => next,
                 (then, _) => then,
             };
@@ -84,36 +84,36 @@ pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>
         };
     }
     let step = progress.step().to_owned();
-    told.push(Happening { step, what: "and so on".to_owned(), rung: Vec::new() });
+    told.push(Happening { step, what: "the simulation stops at its event limit".to_owned(), rung: Vec::new() });
     told
 }
 
-/// What is told of a wish, and what comes next by it.
+/// Returns the transcript text for an action, and how the simulation continues.
 fn happens(wish: Wish, caller: &Caller, step: Option<&Step>) -> (Option<String>, Option<Next>) {
     let event = |event| Some(Next::Event(event));
     match wish {
         Wish::Play(prompts) => (Some(format!("the caller hears {}", names(&prompts))), event(Event::Played)),
-        Wish::PlayOn(prompts) => (Some(format!("the caller hears {} over and over", names(&prompts))), None),
-        Wish::PlayMessage(..) => (Some("the caller hears a message".to_owned()), event(Event::Played)),
+        Wish::PlayOn(prompts) => (Some(format!("the caller hears {} in a loop", names(&prompts))), None),
+        Wish::PlayMessage(..) => (Some("the caller hears a voicemail message".to_owned()), event(Event::Played)),
         Wish::Wake(_) => (None, Some(Next::Waits)),
         Wish::Dial { to, .. } => {
             let ring = format!("{} {}", to.join(", "), if to.len() == 1 { "rings" } else { "ring" });
             match (caller.unanswered)(&to) {
                 Some(why) => (Some(ring), event(Event::Unanswered(why))),
-                None => (Some(format!("{ring}, and somebody answers")), Some(Next::Over)),
+                None => (Some(format!("{ring}, and the call is answered")), Some(Next::Over)),
             }
         }
-        Wish::Record(extension) => (Some(format!("the caller leaves a message for {extension}")), None),
-        Wish::RecordName => (Some("the caller says his name".to_owned()), None),
+        Wish::Record(extension) => (Some(format!("the caller leaves a voicemail for {extension}")), None),
+        Wish::RecordName => (Some("the caller records a name".to_owned()), None),
         Wish::Mail(Mail::Next) => {
-            (Some("no message is there, in this rehearsal".to_owned()), event(Event::Mail(false)))
+            (Some("the mailbox is empty in a simulation".to_owned()), event(Event::Mail(false)))
         }
         Wish::Set(_) => (
-            Some("a setting of the caller's would change".to_owned()),
+            Some("a setting of the caller's extension would change".to_owned()),
             event(Event::IsSet(Some("switched-on"))),
         ),
         Wish::Time => (
-            Some(format!("the clock shows {}", caller.at.strftime("%a %H:%M"))),
+            Some(format!("the local time is {}", caller.at.strftime("%a %H:%M"))),
             event(Event::Time(caller.at)),
         ),
         Wish::Question(question) => {
@@ -121,26 +121,26 @@ fn happens(wish: Wish, caller: &Caller, step: Option<&Step>) -> (Option<String>,
             let values = returns.iter().map(|name| ((*name).to_owned(), "1".to_owned())).collect();
             let known = step.and_then(|step| step.then.keys().find(|outcome| *outcome != "failed"));
             let outcome = caller.server.or(known.map(String::as_str)).unwrap_or("done").to_owned();
-            let what = format!("{} would be asked; say it answers {outcome:?}", question.url);
+            let what = format!("the webhook {} is assumed to return {outcome:?}", question.url);
             (Some(what), event(Event::Answered(Answer { outcome, values })))
         }
         Wish::Queue(queue) => {
             let ended = (caller.unanswered)(&[]).map(|_| Event::Turn(Turn::Over("timeout".to_owned())));
             let what = format!("the caller waits in the queue {queue}");
             match ended {
-                Some(event) => (Some(format!("{what} until his time is over")), Some(Next::Event(event))),
-                None => (Some(format!("{what}, and somebody answers")), Some(Next::Over)),
+                Some(event) => (Some(format!("{what} until the maximum wait time is reached")), Some(Next::Event(event))),
+                None => (Some(format!("{what}, and an agent answers")), Some(Next::Over)),
             }
         }
         Wish::Knock { room, .. } => {
             let open =
                 Door::Open { moderates: false, is_first: false, is_muted: false, chimes: true, names: false };
-            (Some(format!("the caller wants to come into the room {room}")), event(Event::Door(open)))
+            (Some(format!("the caller asks to join the conference {room}")), event(Event::Door(open)))
         }
-        Wish::Sit { .. } => (Some("he hears the others there".to_owned()), Some(Next::Over)),
-        Wish::Fax(fax) => (Some(format!("a machine takes a fax for {}", fax.of)), event(Event::Faxed(true))),
-        Wish::Observe(of) => (Some(format!("the caller hears the call of {of}")), Some(Next::Over)),
-        Wish::End(outcome) => (Some(format!("ends with {outcome}, and the call is over")), Some(Next::Over)),
+        Wish::Sit { .. } => (Some("the caller joins the conference".to_owned()), Some(Next::Over)),
+        Wish::Fax(fax) => (Some(format!("a fax is received for {}", fax.of)), event(Event::Faxed(true))),
+        Wish::Observe(of) => (Some(format!("the caller monitors the call of {of}")), Some(Next::Over)),
+        Wish::End(outcome) => (Some(format!("ends with {outcome}, and the call ends")), Some(Next::Over)),
         Wish::Hush
         | Wish::StopRecording
         | Wish::Mail(Mail::Heard | Mail::Delete)
@@ -185,12 +185,12 @@ mod tests {
     fn a_caller_is_led_by_the_clock_his_keys_and_who_answers() {
         let told = walk(DESK, "hours", &caller("1"));
         let expected = [
-            "hours: the clock shows Thu 10:30",
+            "hours: the local time is Thu 10:30",
             "hours: ends with open",
             "menu: the caller hears welcome",
             "menu: the caller presses 1",
             "menu: ends with 1",
-            "sales: 101 rings, and somebody answers",
+            "sales: 101 rings, and the call is answered",
         ];
         assert_eq!(told, expected);
         let told = walk(DESK, "hours", &Caller { unanswered: &|_| Some("busy"), ..caller("1") });
@@ -199,9 +199,9 @@ mod tests {
             "sales: 102 rings",
             "sales: ends with busy",
             "message: the caller hears leave-a-message, beep",
-            "message: the caller leaves a message for 101",
+            "message: the caller leaves a voicemail for 101",
             "message: the caller hears message-saved",
-            "message: ends with done, and the call is over",
+            "message: ends with done, and the call ends",
         ];
         assert_eq!(told[5..], expected);
         let night = Caller { at: date(2026, 12, 24).at(23, 0, 0, 0), ..caller("") };
@@ -217,7 +217,7 @@ mod tests {
         let told = walk(exams, "number", &caller("42#"));
         assert!(
             told.contains(
-                &r#"ask: https://exams.example would be asked; say it answers "passed""#.to_owned()
+                &r#"ask: the webhook https://exams.example is assumed to return "passed""#.to_owned()
             ),
             "{told:?}"
         );
@@ -228,6 +228,6 @@ mod tests {
     fn who_goes_round_and_round_is_left_there() {
         let circle = r#"{"a": {"play": {"prompt": "welcome"}, "then": {"done": "a"}}}"#;
         let told = walk(circle, "a", &caller(""));
-        assert_eq!((told.len(), told.last().unwrap().as_str()), (2 * EVENTS_MAX, "a: and so on"));
+        assert_eq!((told.len(), told.last().unwrap().as_str()), (2 * EVENTS_MAX, "a: the simulation stops at its event limit"));
     }
 }

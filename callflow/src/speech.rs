@@ -1,4 +1,4 @@
-//! What is said to a caller: recordings, and between them values, which are spoken by the grammar of a language.
+//! Speaks variables such as numbers, dates and amounts by concatenating prompts, following the grammar of a language.
 
 mod english;
 
@@ -10,7 +10,7 @@ use tandem_encoding::Record;
 use crate::prompt::Prompt;
 use crate::variables::{Values, is_name};
 
-/// Such as `the-answer-is {mark:number}`.
+/// A sequence of prompt names and variables, such as `the-answer-is {mark:number}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Text {
@@ -26,10 +26,10 @@ enum Part {
     Value(#[n(1)] String, #[n(2)] Sort),
 }
 
-/// How a value is spoken.
+/// How a variable is spoken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 enum Sort {
-    /// One letter or digit after the other. So is what can't be spoken as it was meant to be.
+    /// Spelled letter by letter. Also the fallback for a value that does not match its format.
     #[n(1)]
     Characters,
     /// `342`, `-7.5`
@@ -54,7 +54,7 @@ const SORTS: [(&str, Sort); 5] = [
     ("amount", Sort::Amount),
 ];
 
-/// Parts of a text at most.
+/// The most prompts and variables in one text.
 const PARTS_MAX: usize = 50;
 
 impl Text {
@@ -62,7 +62,6 @@ impl Text {
         self.parts.is_empty()
     }
 
-    /// The recordings in it.
     pub(crate) fn prompts(&self) -> impl Iterator<Item = &Prompt> {
         self.parts.iter().filter_map(|part| match part {
             Part::Prompt(prompt) => Some(prompt),
@@ -70,7 +69,7 @@ impl Text {
         })
     }
 
-    /// The values that it speaks.
+    /// The names of the variables in the text.
     pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
         self.parts.iter().filter_map(|part| match part {
             Part::Prompt(_) => None,
@@ -78,7 +77,7 @@ impl Text {
         })
     }
 
-    /// What is heard; `None` when one of its values is missing.
+    /// The prompts to play, or `None` if a variable is unset.
     pub(crate) fn said(&self, values: &Values) -> Option<Vec<Prompt>> {
         let said = self.parts.iter().map(|part| match part {
             Part::Prompt(prompt) => Some(vec![prompt.clone()]),
@@ -88,7 +87,7 @@ impl Text {
     }
 }
 
-/// What somebody hears who waits in a queue at this place, for so many minutes as it seems.
+/// The announcement of a caller's queue position and estimated wait.
 pub(crate) fn place_in_queue(place: u32, minutes: Option<u32>) -> Vec<Prompt> {
     let told = |prompt, number: u32| {
         let number = spoken(Sort::Number, &number.to_string());
@@ -102,7 +101,7 @@ pub(crate) fn place_in_queue(place: u32, minutes: Option<u32>) -> Vec<Prompt> {
     place.into_iter().chain(minutes.into_iter().flat_map(|minutes| told("queue-minutes", minutes))).collect()
 }
 
-/// What somebody hears who has set his wake-up call for this time.
+/// The confirmation of a wake-up call.
 pub(crate) fn wake_up_at(time: &str) -> Vec<Prompt> {
     [Prompt::of_product("wake-up-at")].into_iter().chain(spoken(Sort::Time, time)).collect()
 }
@@ -125,7 +124,7 @@ impl TryFrom<String> for Text {
     fn try_from(text: String) -> Result<Self, String> {
         let parts: Vec<Part> = text.split_whitespace().map(part).collect::<Result<_, _>>()?;
         if parts.len() > PARTS_MAX {
-            Err(format!("has more than {PARTS_MAX} parts"))
+            Err(format!("the text has more than {PARTS_MAX} prompts and variables"))
         } else {
             Ok(Text { parts })
         }
@@ -136,7 +135,7 @@ fn part(word: &str) -> Result<Part, String> {
     let Some(value) = word.strip_prefix('{') else { return Ok(Part::Prompt(word.to_owned().into())) };
     let why = || {
         let sorts = SORTS.map(|(name, _)| name).join(", ");
-        format!("{word:?} is no value such as {{mark:number}}; it may be one of {sorts}")
+        format!("{word:?} is not a variable such as {{mark:number}}; the formats are {sorts}")
     };
     let value = value.strip_suffix('}').ok_or_else(why)?;
     let (name, sort) = value.split_once(':').unwrap_or((value, "characters"));

@@ -1,4 +1,4 @@
-//! The table of steps: what each kind has in common, and the one place where all are named.
+//! The interface of call-flow steps ([`Kind`], [`Event`], [`Action`]), and the table of all kinds of step.
 
 mod collect;
 mod dial;
@@ -50,212 +50,204 @@ pub use supervise::{Joins, Observed, Stand as SuperviseStand, Supervise};
 pub use transfer::Transfer;
 pub use voicemail::Voicemail;
 
-/// What a kind of step says of itself.
+/// A kind of step, implemented by the type of its settings.
 pub trait Kind: Clone + Debug + Eq + Record {
-    /// What the log keeps of one that runs, so that another node goes on with it.
+    /// The replicated state of a running step, from which another node resumes it after a takeover.
     type Stand: Clone + Debug + Default + PartialEq + Record;
 
-    /// How it ends, for people: `busy, no_answer`.
+    /// The outcomes, as validation errors list them: `busy, no_answer`.
     const OUTCOMES: &'static str;
 
-    /// Whether its settings make sense.
+    /// Validates the settings.
     fn check(&self, _then: &Then) -> Result<(), String> {
         Ok(())
     }
 
-    /// Whether it can end so.
+    /// Whether the step can end with this outcome.
     fn ends_with(&self, outcome: &str) -> bool {
         Self::OUTCOMES.split(", ").any(|known| known == outcome)
     }
 
-    /// An outcome whose successor serves for this one too, where this has none.
+    /// The outcome whose next step applies if `then` has no entry for this one.
     fn instead_of(_outcome: &str) -> Option<&'static str> {
         None
     }
 
-    /// Whether it can end so before any time has passed.
+    /// Whether the step can end with this outcome without any time passing. Loop detection uses this.
     fn is_at_once(_outcome: &str) -> bool {
         false
     }
 
-    /// What has to be there.
+    /// The tenant's resources that the step refers to, which must exist.
     fn names(&self) -> Vec<Named<'_>> {
         Vec::new()
     }
 
-    /// The values that it can't do without.
+    /// The variables that the step reads.
     fn needs(&self) -> Vec<&str> {
         Vec::new()
     }
 
-    /// The values that callers or servers give it.
+    /// The variables that the step sets.
     fn gives(&self) -> Vec<&str> {
         Vec::new()
     }
 
-    /// Takes note of an event.
+    /// Handles an event, and returns the actions to execute in order.
     fn take(&self, stand: &mut Self::Stand, event: Event, then: &Then) -> Vec<Wish>;
 }
 
-/// Something of the tenant's that a step names.
+/// A step's reference to a resource of the tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Named<'a> {
-    /// By its number.
+    /// By number.
     Extension(&'a str),
-    /// By its name.
     Prompt(&'a Prompt),
-    /// By its name.
     Queue(&'a str),
-    /// By its name.
     Room(&'a str),
 }
 
-/// What a step is told.
+/// An input to a step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// It begins; or it goes on at another node, with the stand that the log had.
+    /// The step starts, or resumes from its replicated state after a takeover.
     Began,
-    /// The caller pressed 0 to 9, `*`, `#` or A to D.
+    /// DTMF from the caller: 0 to 9, `*`, `#` or A to D.
     Digit(char),
-    /// All of the last [`Wish::Play`] was heard.
+    /// The last [`Action::Play`] has played to its end.
     Played,
-    /// The time of the last [`Wish::Wake`] is over.
+    /// The last [`Action::SetTimer`] has expired.
     Woke,
-    /// There is no room for what [`Wish::Record`] would keep.
+    /// There is no space for the message of [`Action::Record`].
     Full,
-    /// Whether there is a message, as [`Mail::Next`] asked.
+    /// Answers [`MailboxAction::Next`]: whether there is another message.
     Mail(bool),
-    /// Nobody answered the last [`Wish::Dial`]: `busy`, `declined`, `no_answer` or `unreachable`.
+    /// The last [`Action::Dial`] failed: `busy`, `declined`, `no_answer` or `unreachable`.
     Unanswered(&'static str),
-    /// What the clock shows where the tenant is, as [`Wish::Time`] asked.
+    /// Answers [`Action::GetLocalTime`] with the time in the tenant's time zone.
     Time(DateTime),
-    /// What the server says that [`Wish::Question`] asked.
+    /// Answers [`Action::SendWebhook`].
     Answered(Answer),
-    /// How the caller stands, as [`Wish::Queue`] asked.
+    /// Answers [`Action::QueryQueue`].
     Standing(Standing),
-    /// What becomes of a caller in a queue.
+    /// The queue has offered the caller to agents, or has ended the wait.
     Turn(Turn),
-    /// Whether the caller may come into the room where he asked by [`Wish::Knock`].
+    /// Answers [`Action::RequestAdmission`].
     Door(Door),
-    /// What became of him there.
+    /// A change in the caller's conference.
     Room(RoomNews),
-    /// The call that [`Wish::Observe`] asked for, if he may hear one.
+    /// Answers [`Action::FindMonitorTarget`]. `None` if there is no call that the caller may monitor.
     Observed(Option<Observed>),
-    /// It is over.
     Gone,
-    /// Whether all pages of the fax are there that [`Wish::Fax`] wanted.
+    /// Answers [`Action::Fax`]: whether all pages were transferred.
     Faxed(bool),
-    /// What [`Wish::Set`] wanted is so, and this shipped prompt says it; `None`: he may not change that.
+    /// Answers [`Action::ChangeSetting`] with the shipped prompt that confirms the change, or `None` if it was refused.
     IsSet(Option<&'static str>),
 }
 
-/// What a step asks for, in order.
+/// An output of a step, which the call executes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Wish {
-    /// The caller hears these, one after the other, in place of what it heard before. It is answered first, if nobody has yet. What
-    /// [`Wish::Wake`] asked for is void.
+    /// Plays these prompts in sequence, replacing any current playback. Answers the call first if necessary, and
+    /// cancels the timer.
     Play(Vec<Prompt>),
-    /// The same, over and over.
+    /// Like [`Action::Play`], but repeats endlessly.
     PlayOn(Vec<Prompt>),
-    /// It hears nothing any more.
     Hush,
-    /// [`Event::Woke`] after this time; of several the last counts.
+    /// Requests [`Event::TimerExpired`] after this time. Replaces any earlier timer.
     Wake(Span),
-    /// These ring at once, beside those that do already, and all of them for so long from now on; the first answer takes the call, and the
-    /// flow is over.
+    /// Rings these numbers in parallel, in addition to any that already ring, and restarts the ring timeout for all of
+    /// them. The first answer connects the call and ends the call flow.
     Dial {
-        /// Their numbers.
         to: Vec<String>,
-        /// As long as calls ring here, when it is not said.
+        /// The ring timeout. `None` uses the node's default.
         ring: Option<Span>,
-        /// Who answers hears who calls, and takes the call by pressing 1.
+        /// Call screening: the callee hears who is calling, and must press 1 to accept.
         is_asked: bool,
-        /// The caller hears ringing; or else he goes on to hear what he does.
+        /// The caller hears ringback. If false, the current playback continues.
         is_heard: bool,
     },
-    /// What the caller says is his name, for those whom [`Wish::Dial`] asks.
+    /// Records the caller's name, for call screening or a conference announcement.
     RecordName,
-    /// What the caller says becomes a message for this extension, or more of the one that another node began.
+    /// Records a voicemail for this extension, or continues the one that another node started.
     Record(String),
-    /// The message, or the name, is whole.
+    /// Finishes the recording of a voicemail or a name.
     StopRecording,
-    /// The same with the caller's present message between these two.
+    /// Like [`Action::Play`], with the caller's current voicemail message between the two prompts.
     PlayMessage(Prompt, Prompt),
-    /// Something of the caller's own messages.
     Mail(Mail),
-    /// [`Event::Time`] follows. The last of a step's wishes.
+    /// Requests [`Event::LocalTime`]. Must be the last action in the list.
     Time,
-    /// The caller waits in this queue; [`Event::Standing`] follows. The last of a step's wishes.
+    /// Requests [`Event::QueueStatus`] for the caller in this queue. Must be the last action in the list.
     Queue(String),
-    /// The caller changes how calls reach him; [`Event::IsSet`] follows. The last of a step's wishes.
+    /// Changes a setting of the caller's extension. [`Event::SettingChanged`] follows. Must be the last action in the
+    /// list.
     Set(Setting),
-    /// The caller wants to come into this room, and has typed this; [`Event::Door`] follows. The last of a step's wishes.
+    /// Asks whether the caller may join a conference. [`Event::Admission`] follows. Must be the last action in the
+    /// list.
     Knock {
-        /// Which.
         room: String,
-        /// What he typed.
+        /// The digits entered so far.
         pin: String,
     },
-    /// He is in it: he hears the others there, and they hear him.
+    /// Connects the caller's audio to a conference.
     Sit {
-        /// Which.
         room: String,
-        /// They don't.
         is_muted: bool,
-        /// They hear when he comes and goes.
+        /// Plays join and leave tones for this participant.
         chimes: bool,
     },
-    /// He is there no more.
     Rise,
-    /// He wants to hear the call of this extension; [`Event::Observed`] follows. The last of a step's wishes.
+    /// Looks up this extension's call for a supervisor. [`Event::MonitorTarget`] follows. Must be the last action in
+    /// the list.
     Observe(String),
-    /// He takes part in this call so.
+    /// Joins a call as a supervisor, or changes the mode: monitor, whisper or barge.
     Join {
-        /// Which.
         call: u128,
-        /// How.
         joins: Joins,
     },
-    /// He takes the place of this leg.
+    /// Replaces this leg of the monitored call with the supervisor.
     TakeOver(u128),
-    /// A machine speaks to his; [`Event::Faxed`] says what came of it.
+    /// Sends or receives a fax. [`Event::FaxFinished`] follows.
     Fax(Fax),
-    /// He does something there; [`Event::Room`] says what came of it.
+    /// Mutes or locks in the caller's conference. [`Event::Conference`] reports the result.
     Order(RoomOrder),
-    /// The server answers by [`Event::Answered`].
+    /// Sends an HTTP request. [`Event::WebhookReply`] follows.
     Question(Question),
-    /// A step asks the server at this address, and tells it these values: [`Wish::Question`] comes of it.
+    /// A webhook's URL, variable names and timeout. The runner of the graph resolves it into [`Action::SendWebhook`].
     Ask(String, Vec<String>, Span),
-    /// A step says this: [`Wish::Play`] comes of it.
+    /// Speaks a text. The runner of the graph resolves it into [`Action::Play`].
     Say(Text),
-    /// A step keeps a value under this name.
+    /// Sets a variable: name and value.
     Keep(String, String),
-    /// The log is to know the stand.
+    /// Replicates the step's state.
     Note,
-    /// The step is over. From [`Progress::take`](crate::Progress::take): and nothing follows.
+    /// Ends the step with an outcome. [`Progress::handle_event`](crate::Progress::handle_event) returns it only if
+    /// there is no next step.
     End(String),
-    /// Between two steps. No step wishes it.
+    /// Marks the transition between two steps. Steps never return it themselves.
     Enter {
-        /// How the one before ended.
+        /// The outcome of the previous step.
         outcome: String,
-        /// The one that begins.
+        /// The name of the next step.
         step: String,
     },
 }
 
-/// What is done with the caller's own messages.
+/// An operation on the caller's own mailbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mail {
-    /// The next one is the present one, the first at first; [`Event::Mail`] says whether there is one. The last of a step's wishes.
+    /// Advances to the next message, initially the first. [`Event::NextMessage`] follows. Must be the last action in
+    /// the list.
     Next,
-    /// He has heard the present one.
+    /// Marks the current message as heard.
     Heard,
-    /// It is removed.
+    /// Deletes the current message.
     Delete,
 }
 
-/// Calls a macro with a row for each kind of step: its number in the log, which is never used again; its name, as flows write it; the
-/// type of its settings.
+/// Calls a macro with one row for each kind of step: its number in the Raft log, which is never reused, its name in
+/// call flows, and the type of its settings.
 macro_rules! for_each_kind {
     ($then:ident) => {
         $then! {
@@ -289,13 +281,14 @@ macro_rules! table {
             $(#[n($number)] $type(#[n(1)] $type),)*
         }
 
-        /// What the log keeps of a step that runs.
+        /// The replicated state of a running step.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         pub enum Stand {
-            $(#[doc = concat!("Of a [`", stringify!($type), "`].")] #[n($number)] $type(#[n(1)] <$type as Kind>::Stand),)*
+            $(#[doc = concat!("The state of a [`", stringify!($type), "`].")] #[n($number)] $type(#[n(1)] <$type as Kind>::Stand),)*
         }
 
-        /// A step: exactly one kind with its settings, and what follows on its outcomes. An outcome without a successor ends the call.
+        /// One step of a call flow. It has exactly one key that names the kind of step and holds its settings, and
+        /// `then`, which maps outcomes to next steps. An outcome without a next step ends the call.
         #[derive(Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         struct Written {
@@ -314,7 +307,7 @@ macro_rules! table {
                 let mut kinds = [$(written.$name.map(Does::$type)),*].into_iter().flatten();
                 match (kinds.next(), kinds.next()) {
                     (Some(does), None) => Ok(Step { does, then: written.then }),
-                    _ => Err(concat!("a step is one of:" $(, " ", stringify!($name))*).to_owned()),
+                    _ => Err(concat!("a step must have exactly one of these keys:" $(, " ", stringify!($name))*).to_owned()),
                 }
             }
         }
@@ -330,7 +323,7 @@ macro_rules! table {
         }
 
         $(
-            /// With nothing behind it.
+            /// A step with an empty `then`.
             impl From<$type> for Step {
                 fn from(settings: $type) -> Step {
                     Step { does: Does::$type(settings), then: Then::new() }
@@ -339,38 +332,38 @@ macro_rules! table {
         )*
 
         impl Step {
-            /// Each kind, as flows write it.
+            /// The name of each kind in call flows.
             pub const KINDS: &'static [&'static str] = &[$(stringify!($name)),*];
 
-            /// Which kind it is.
+            /// The name of this step's kind.
             pub fn kind(&self) -> &'static str {
                 match &self.does {
                     $(Does::$type(_) => stringify!($name),)*
                 }
             }
 
-            /// Whether its settings make sense.
+            /// Validates the settings.
             pub(crate) fn check(&self) -> Result<(), String> {
                 match &self.does {
                     $(Does::$type(step) => step.check(&self.then),)*
                 }
             }
 
-            /// What has to be there.
+            /// The tenant's resources that the step refers to, which must exist.
             pub fn names(&self) -> Vec<Named<'_>> {
                 match &self.does {
                     $(Does::$type(step) => step.names(),)*
                 }
             }
 
-            /// The values that it can't do without.
+            /// The variables that the step reads.
             pub(crate) fn needs(&self) -> Vec<&str> {
                 match &self.does {
                     $(Does::$type(step) => step.needs(),)*
                 }
             }
 
-            /// The values that it gives.
+            /// The variables that the step sets.
             pub(crate) fn gives(&self) -> Vec<&str> {
                 match &self.does {
                     $(Does::$type(step) => step.gives(),)*
@@ -401,14 +394,14 @@ macro_rules! table {
                 }
             }
 
-            /// As it begins.
+            /// The initial state.
             pub(crate) fn begin(&self) -> Stand {
                 match &self.does {
                     $(Does::$type(_) => Stand::$type(Default::default()),)*
                 }
             }
 
-            /// Whether this is of a step of this kind.
+            /// Whether the state belongs to this kind of step.
             pub(crate) fn is_of(&self, stand: &Stand) -> bool {
                 match (&self.does, stand) {
                     $((Does::$type(_), Stand::$type(_)) => true,)*
@@ -416,7 +409,7 @@ macro_rules! table {
                 }
             }
 
-            /// Takes note of an event. A stand of another kind begins anew.
+            /// Handles an event. A state of another kind of step is first reset to the initial state.
             pub(crate) fn take(&self, stand: &mut Stand, event: Event) -> Vec<Wish> {
                 if !self.is_of(stand) {
                     *stand = self.begin();
@@ -432,25 +425,24 @@ macro_rules! table {
 
 for_each_kind!(table);
 
-/// A step of a flow.
+/// A step of a call flow.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(try_from = "Written", into = "Written")]
 pub struct Step {
     #[n(1)]
     does: Does,
-    /// What follows on which outcome.
     #[n(2)]
     pub then: Then,
 }
 
 impl Step {
-    /// The step that follows on an outcome.
+    /// The name of the next step for an outcome, or for its fallback outcome.
     pub(crate) fn next(&self, outcome: &str) -> Option<&str> {
         let instead = || self.then.get(self.instead_of(outcome)?);
         self.then.get(outcome).or_else(instead).map(String::as_str)
     }
 
-    /// The steps that can follow before any time has passed.
+    /// The steps that can follow without any time passing.
     pub(crate) fn next_at_once(&self) -> impl Iterator<Item = &str> {
         let known = self.outcomes().split(", ").chain(self.then.keys().map(String::as_str));
         known.filter(|outcome| self.is_at_once(outcome)).filter_map(|outcome| self.next(outcome))

@@ -1,5 +1,5 @@
-//! What callers type and servers answer, by name. A call has it for as long as it is in its flow. It is in no log: another node that goes
-//! on with the call asks for it again.
+//! Call flow variables: DTMF input and values from webhooks. They last while the call is in its call flow. They can
+//! hold PINs, so they are neither logged nor replicated, and a node that takes over the call collects them again.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,22 +9,21 @@ use tandem_encoding::{Reader, Record, Shape, Unreadable, Writer};
 /// The longest value, in bytes.
 const VALUE_MAX: usize = 200;
 
-/// Values by their names.
+/// A call's variables, by name.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Values(BTreeMap<String, String>);
 
 impl Values {
-    /// One of them.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str)
     }
 
-    /// All, by name.
+    /// Iterates in order of name.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
-    /// Those of these names that there are.
+    /// The subset with these names. Unset variables are left out.
     pub(crate) fn only(&self, names: &[String]) -> Values {
         names
             .iter()
@@ -38,7 +37,7 @@ impl Values {
     }
 }
 
-/// Of a value that is too long, its beginning.
+/// Truncates each value to `VALUE_MAX` bytes.
 impl FromIterator<(String, String)> for Values {
     fn from_iter<T: IntoIterator<Item = (String, String)>>(values: T) -> Self {
         let fitting = |(name, value): (String, String)| {
@@ -49,20 +48,20 @@ impl FromIterator<(String, String)> for Values {
     }
 }
 
-/// Their names alone.
+/// Prints only the names.
 impl fmt::Debug for Values {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.0.keys()).finish()
     }
 }
 
-/// Whether a value can be called so.
+/// Whether `text` is a valid variable name.
 pub(crate) fn is_name(text: &str) -> bool {
     (1..=32).contains(&text.len())
         && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
 }
 
-/// Digits that somebody is typing. They are always written as if there were none.
+/// DTMF digits that are being entered. They are masked in `Debug` output and encoded as empty.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Typed(pub(crate) String);
 

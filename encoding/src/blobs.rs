@@ -1,4 +1,4 @@
-//! Texts and bytes.
+//! The encoding of strings and byte buffers.
 
 use bytes::Bytes;
 
@@ -13,7 +13,7 @@ impl Record for String {
 
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let text = std::str::from_utf8(from.bytes()?);
-        text.map(str::to_owned).map_err(|_| Unreadable::Malformed("a text is not UTF-8"))
+        text.map(str::to_owned).map_err(|_| Unreadable::Malformed("a string is not valid UTF-8"))
     }
 
     fn absent() -> Option<Self> {

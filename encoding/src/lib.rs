@@ -1,33 +1,29 @@
-//! How values become the bytes of log, snapshot, archive and RPC, and are read again.
+//! The binary serialisation format of the Raft log, snapshots, the archive and RPC.
 //!
-//! Every field has a number that is never used again, so a record gains a field by adding a line:
+//! Every field has a number that is never reused, so adding a field is backward compatible. Here `label` is empty until
+//! the cluster runs state machine version 3:
 //!
 //! ```
-//! use tandem_encoding::{Record, decode, encode, Rules};
+//! use tandem_encoding::{ApplyVersion, Record, decode, encode};
 //!
 //! #[derive(Debug, PartialEq, Record)]
-//! struct Binding {
-//!     #[n(1)]
-//!     contact: String,
-//!     /// Begins with the third rules; before they are in force it is empty.
-//!     #[n(2, since = 3)]
-//!     label: String,
-//! }
+//! struct Binding { #[n(1)] contact: String, #[n(2, since = 3)] label: String }
 //!
 //! let bytes = encode(&Binding { contact: "sip:101@192.0.2.7".into(), label: String::new() });
-//! assert_eq!(decode::<Binding>(&bytes, Rules(3)).unwrap().label, "");
+//! assert_eq!(decode::<Binding>(&bytes, ApplyVersion(3)).unwrap().label, "");
 //! ```
 //!
-//! Three properties keep replicas equal. Equal values give equal bytes: fields go in the order of their numbers, and one
-//! that has its default value is not written. A reader refuses what it does not know ([`decode`]), unless it asks to skip
-//! it ([`decode_skipping`], for messages between nodes). And a writer takes back to its default what begins with later
-//! rules than those in force ([`Record::follow`]).
+//! Three properties keep replicas identical:
 //!
-//! The bytes: a field is a key (`number << 2 | shape`) and a value of that shape ([`Shape`]). All numbers are LEB128.
+//! - Equal values give equal bytes: fields are written in order of their numbers, and default values are omitted.
+//! - [`decode`] rejects unknown fields. Only [`decode_skipping`], for messages between nodes, skips them.
+//! - [`Record::follow`] resets fields that are newer than the cluster's state machine version to their defaults.
 //!
-//! It must never know: what the values mean, disks, sockets.
+//! A field is encoded as a key (`number << 2 | shape`) and a value of that [`Shape`]. All integers are LEB128.
+//!
+//! This crate never knows disks, sockets or the meaning of the values.
 
-// The derive names this crate by its full name, here too.
+// The derive macro refers to `::tandem_encoding`, also within this crate.
 extern crate self as tandem_encoding;
 
 mod blobs;
@@ -43,51 +39,50 @@ pub use reader::{Field, Reader, Unreadable, or_absent};
 pub use tandem_encoding_derive::Record;
 pub use writer::Writer;
 
-/// A version of the rules by which all replicas apply the log.
+/// The state machine version: it selects how all replicas apply the Raft log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rules(pub u16);
 
-/// How a reader gets over a field whose number it does not know.
+/// The wire type of a value. It lets a reader skip an unknown field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Shape {
-    /// One number.
+    /// One varint.
     Number,
-    /// A length and so many bytes.
+    /// Length-prefixed bytes.
     Bytes,
-    /// `variant << 1 | has_fields`; with fields, then a length and so many bytes.
+    /// `variant << 1 | has_fields`, followed by length-prefixed fields if there are any.
     Variant,
 }
 
-/// A value that can be written and read again. Structs and enums derive it.
+/// A value that can be encoded and decoded. Structs and enums derive it.
 pub trait Record: Sized {
-    /// How it is written.
     const SHAPE: Shape;
-    /// How it is written as a field of a record. An `Option` is left out or written as what it holds.
+    /// The wire type as a field of a record. An `Option` field is omitted, or encoded as its inner value.
     const FIELD_SHAPE: Shape = Self::SHAPE;
 
-    /// Writes the value.
+    /// Encodes the value.
     fn put(&self, to: &mut Writer);
 
-    /// Reads a value.
+    /// Decodes a value.
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable>;
 
-    /// The value of a field that is not there. `None`: the field must be there.
+    /// The value of an omitted field, or `None` if the field is required.
     fn absent() -> Option<Self> {
         None
     }
 
-    /// Whether this is [`Record::absent`], and is not written as a field.
+    /// Whether this value equals [`Record::absent`], and is therefore omitted as a field.
     fn is_absent(&self) -> bool {
         false
     }
 
-    /// Takes back to their defaults all fields that begin with later rules than those in force. A variant can't be taken
-    /// back: then it says which rules it needs.
+    /// Downgrades the value to a state machine version: resets all newer fields to their defaults. A newer variant
+    /// cannot be reset, so the error is the version that it requires.
     fn follow(&mut self, _in_force: Rules) -> Result<(), Rules> {
         Ok(())
     }
 
-    /// Writes it as a field.
+    /// Encodes the value as a field, with its key.
     fn put_field(&self, number: u32, to: &mut Writer) {
         if !self.is_absent() {
             to.key(number, Self::SHAPE);
@@ -95,17 +90,17 @@ pub trait Record: Sized {
         }
     }
 
-    /// Reads it as a field.
+    /// Decodes the value of a field.
     fn take_field(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         Self::take(from)
     }
 
-    /// Writes the elements of a list.
+    /// Encodes the elements of a list.
     fn put_all(list: &[Self], to: &mut Writer) {
         list.iter().for_each(|element| element.put(to));
     }
 
-    /// Reads elements up to the reader's end.
+    /// Decodes list elements until the reader is exhausted.
     fn take_all(from: &mut Reader<'_>) -> Result<Vec<Self>, Unreadable> {
         let mut list = Vec::new();
         while !from.is_at_end() {
@@ -115,26 +110,26 @@ pub trait Record: Sized {
     }
 }
 
-/// A value's bytes.
+/// Encodes a value.
 pub fn encode<T: Record>(value: &T) -> Vec<u8> {
     let mut to = Writer::default();
     value.put(&mut to);
     to.into_bytes()
 }
 
-/// The value of such bytes. What a process that follows these rules does not know is an error.
+/// Decodes a value. A field or variant that is unknown in version `newest` is an error.
 pub fn decode<T: Record>(bytes: &[u8], newest: Rules) -> Result<T, Unreadable> {
     whole(Reader::strict(bytes, newest))
 }
 
-/// The value of such bytes, without the fields that are not known.
+/// Decodes a value, and skips fields that are unknown in version `newest`.
 pub fn decode_skipping<T: Record>(bytes: &[u8], newest: Rules) -> Result<T, Unreadable> {
     whole(Reader::skipping(bytes, newest))
 }
 
 fn whole<T: Record>(mut from: Reader<'_>) -> Result<T, Unreadable> {
     let value = T::take(&mut from)?;
-    if from.is_at_end() { Ok(value) } else { Err(Unreadable::Malformed("bytes follow the value")) }
+    if from.is_at_end() { Ok(value) } else { Err(Unreadable::Malformed("trailing bytes after the value")) }
 }
 
 #[cfg(test)]

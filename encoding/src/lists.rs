@@ -1,4 +1,4 @@
-//! Lists and tuples. A tuple is for keys of maps: it can't gain a field.
+//! The encoding of lists, arrays and tuples. Use tuples only as map keys, because a tuple cannot gain a field.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ impl<T: Record> Record for Vec<T> {
     }
 }
 
-/// A hash, a key, a figure for each of a few things.
+/// For hashes, keys and small sets of counters.
 impl<T: Record, const N: usize> Record for [T; N] {
     const SHAPE: Shape = Shape::Bytes;
 
@@ -41,7 +41,7 @@ impl<T: Record, const N: usize> Record for [T; N] {
     }
 
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
-        let wrong = |_| Unreadable::Malformed("a list of fixed length is of another one");
+        let wrong = |_| Unreadable::Malformed("an array has the wrong length");
         T::take_all(&mut from.inner()?)?.try_into().map_err(wrong)
     }
 
@@ -58,7 +58,6 @@ impl<T: Record, const N: usize> Record for [T; N] {
     }
 }
 
-/// Shared bytes.
 impl Record for Arc<[u8]> {
     const SHAPE: Shape = Shape::Bytes;
 
@@ -117,7 +116,7 @@ impl Record for () {
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         match from.number()? {
             0 => Ok(()),
-            _ => Err(Unreadable::Malformed("there is something where nothing should be")),
+            _ => Err(Unreadable::Malformed("a unit value is not 0")),
         }
     }
 

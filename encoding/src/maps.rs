@@ -1,4 +1,4 @@
-//! Maps and sets: their rows in the order of the keys, each once.
+//! The encoding of maps and sets: entries in key order, without duplicates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use imbl::OrdMap;
 
 use crate::{Reader, Record, Rules, Shape, Unreadable, Writer};
 
-/// Reads a row and looks that it comes after the last one.
+/// Decodes an entry, and checks that its key is greater than the previous one.
 fn next<K: Record + Ord, V: Record>(from: &mut Reader<'_>, last: Option<&K>) -> Result<(K, V), Unreadable> {
     let (key, value) = (K::take(from)?, V::take(from)?);
     if last.is_some_and(|last| *last >= key) {

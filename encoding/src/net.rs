@@ -1,4 +1,4 @@
-//! Addresses: 4 or 16 bytes, and the port of one that has it in two more.
+//! The encoding of IP addresses: 4 or 16 bytes, followed by two for the port of a socket address.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -34,7 +34,7 @@ impl Record for IpAddr {
     }
 }
 
-const NO_LENGTH: Unreadable = Unreadable::Malformed("an address is of no known length");
+const NO_LENGTH: Unreadable = Unreadable::Malformed("an IP address has an invalid length");
 
 fn put_ip(ip: IpAddr, to: &mut Writer) {
     match ip {

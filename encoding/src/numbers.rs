@@ -1,4 +1,4 @@
-//! Numbers. Those with a sign alternate: 0, -1, 1, -2.
+//! The encoding of integers and booleans. Signed integers use zigzag encoding: 0, -1, 1, -2.
 
 use crate::{Reader, Record, Shape, Unreadable, Writer};
 
@@ -31,7 +31,7 @@ macro_rules! number {
 number!(u16);
 number!(u32);
 number!(u64);
-// A list of them is bytes.
+// A list of `u8` is encoded as raw bytes.
 number!(u8
     fn put_all(list: &[Self], to: &mut Writer) {
         to.raw(list);
@@ -74,7 +74,7 @@ impl Record for bool {
         match from.number()? {
             0 => Ok(false),
             1 => Ok(true),
-            _ => Err(Unreadable::Malformed("a flag is neither 0 nor 1")),
+            _ => Err(Unreadable::Malformed("a boolean is neither 0 nor 1")),
         }
     }
 
@@ -87,7 +87,7 @@ impl Record for bool {
     }
 }
 
-/// Drawn numbers, such as ids: as many bytes as it has.
+/// Random values such as IDs: always 16 bytes, because a varint would not be shorter.
 impl Record for u128 {
     const SHAPE: Shape = Shape::Bytes;
 
@@ -97,7 +97,7 @@ impl Record for u128 {
 
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let bytes = from.bytes()?.try_into();
-        bytes.map(u128::from_be_bytes).map_err(|_| Unreadable::Malformed("an id is not of 16 bytes"))
+        bytes.map(u128::from_be_bytes).map_err(|_| Unreadable::Malformed("an ID is not 16 bytes long"))
     }
 
     fn absent() -> Option<Self> {

@@ -1,86 +1,81 @@
-//! Where records are read from. Nothing that stands in the bytes is believed: no length is given memory before so many
-//! bytes are there.
+//! The decoder. It treats its input as untrusted: it checks each length against the remaining bytes before anything is
+//! allocated.
 
 use crate::{Record, Rules, Shape};
 
-/// Bytes that are read from the front.
+/// A cursor over encoded bytes.
 #[derive(Debug, Clone)]
 pub struct Reader<'a> {
     bytes: &'a [u8],
     newest: Rules,
     skips: bool,
-    /// The last field's number: fields come in the order of their numbers, each once.
+    /// The number of the previous field. Field numbers must strictly increase.
     last: u32,
 }
 
 /// A field's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Field {
-    /// Which.
     pub number: u32,
-    /// How its value is written.
     pub shape: Shape,
 }
 
-/// Why bytes are not the value that was asked for.
+/// A decoding error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
-    /// They end within a value.
-    #[error("it ends early")]
+    /// The input ends in the middle of a value.
+    #[error("unexpected end of data")]
     Short,
-    /// They are none that a writer makes.
+    /// No encoder produces this input.
     #[error("{0}")]
     Malformed(&'static str),
-    /// A later release wrote them.
+    /// A newer release wrote the input.
     #[error("{of} has a field {number}, which this release does not know: install a newer one")]
     UnknownField {
-        /// The record.
+        /// The record's name.
         of: &'static str,
-        /// The field's number.
         number: u32,
     },
-    /// A later release wrote them.
+    /// A newer release wrote the input.
     #[error("{of} has a variant {number}, which this release does not know: install a newer one")]
     UnknownVariant {
-        /// The enum.
+        /// The enum's name.
         of: &'static str,
-        /// The variant's number.
         number: u32,
     },
-    /// A field that has no default is not there.
-    #[error("{of} has no field {number}")]
+    /// A field without a default is missing.
+    #[error("{of} lacks its required field {number}")]
     Missing {
-        /// The record.
+        /// The record's name.
         of: &'static str,
-        /// The field's number.
         number: u32,
     },
 }
 
 impl<'a> Reader<'a> {
-    /// Refuses what is not known.
+    /// A reader that rejects unknown fields.
     pub fn strict(bytes: &'a [u8], newest: Rules) -> Reader<'a> {
         Reader { bytes, newest, skips: false, last: 0 }
     }
 
-    /// Skips fields that are not known.
+    /// A reader that skips unknown fields.
     pub fn skipping(bytes: &'a [u8], newest: Rules) -> Reader<'a> {
         Reader { skips: true, ..Reader::strict(bytes, newest) }
     }
 
-    /// Everything was read.
     pub fn is_at_end(&self) -> bool {
         self.bytes.is_empty()
     }
 
-    /// Whether what begins with these rules is known. A test build passes for an older release by knowing less.
+    /// Whether the reader knows the fields that version `since` introduced. A test build lowers `newest` to act as an
+    /// older release.
     pub fn knows(&self, since: u16) -> bool {
         since <= self.newest.0
     }
 
-    /// A number in its shortest form.
+    /// Reads a varint, which must be in its shortest form.
     pub fn number(&mut self) -> Result<u64, Unreadable> {
-        // Nearly all are of one digit.
+        // Fast path: nearly all varints are one byte.
         if let Some((digit @ 0..0x80, rest)) = self.bytes.split_first() {
             self.bytes = rest;
             return Ok(u64::from(*digit));
@@ -109,7 +104,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Bytes with their length before them.
+    /// Reads length-prefixed bytes.
     pub fn bytes(&mut self) -> Result<&'a [u8], Unreadable> {
         let length = usize::try_from(self.number()?).map_err(|_| Unreadable::Short)?;
         let (found, rest) = self.bytes.split_at_checked(length).ok_or(Unreadable::Short)?;
@@ -117,28 +112,28 @@ impl<'a> Reader<'a> {
         Ok(found)
     }
 
-    /// Everything that is left.
+    /// Consumes all remaining bytes.
     pub fn rest(&mut self) -> &'a [u8] {
         std::mem::take(&mut self.bytes)
     }
 
-    /// A reader of what stands under the next length.
+    /// Returns a reader for the next length-prefixed value.
     pub fn inner(&mut self) -> Result<Reader<'a>, Unreadable> {
         Ok(Reader { bytes: self.bytes()?, last: 0, ..*self })
     }
 
-    /// The next variant's number, and a reader of its fields.
+    /// Reads a variant's number, and returns it with a reader for the variant's fields.
     pub fn variant(&mut self) -> Result<(u32, Reader<'a>), Unreadable> {
         let number = self.number()?;
         let fields = if number & 1 == 1 { self.inner()? } else { Reader { bytes: &[], last: 0, ..*self } };
         if number & 1 == 1 && fields.is_at_end() {
-            return Err(Unreadable::Malformed("a variant has fields, and none of them"));
+            return Err(Unreadable::Malformed("a variant is marked as having fields but has none"));
         }
         let number = u32::try_from(number >> 1);
         Ok((number.map_err(|_| Unreadable::Malformed("a variant's number is too large"))?, fields))
     }
 
-    /// The next field's key.
+    /// Reads the next field's key. Returns `None` at the end of the record.
     pub fn field(&mut self) -> Result<Option<Field>, Unreadable> {
         if self.is_at_end() {
             return Ok(None);
@@ -148,7 +143,7 @@ impl<'a> Reader<'a> {
             0 => Shape::Number,
             1 => Shape::Bytes,
             2 => Shape::Variant,
-            _ => return Err(Unreadable::Malformed("a field is of no known shape")),
+            _ => return Err(Unreadable::Malformed("a field has an unknown wire type")),
         };
         let number = u32::try_from(key >> 2);
         let number = number.map_err(|_| Unreadable::Malformed("a field's number is too large"))?;
@@ -159,15 +154,15 @@ impl<'a> Reader<'a> {
         Ok(Some(Field { number, shape }))
     }
 
-    /// The value of a field.
+    /// Reads a field's value, after checking its wire type.
     pub fn value<T: Record>(&mut self, field: Field) -> Result<T, Unreadable> {
         if field.shape != T::FIELD_SHAPE {
-            return Err(Unreadable::Malformed("a field is of another shape"));
+            return Err(Unreadable::Malformed("a field has the wrong wire type"));
         }
         T::take_field(self)
     }
 
-    /// Gets over a field whose number is not known, if it may.
+    /// Skips an unknown field, or fails if the reader is strict.
     pub fn unknown(&mut self, of: &'static str, field: Field) -> Result<(), Unreadable> {
         if !self.skips {
             return Err(Unreadable::UnknownField { of, number: field.number });
@@ -180,7 +175,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A field's value, or the one of a field that is not there.
+/// The decoded value of a field, or its default if it was omitted.
 pub fn or_absent<T: Record>(found: Option<T>, of: &'static str, number: u32) -> Result<T, Unreadable> {
     found.or_else(T::absent).ok_or(Unreadable::Missing { of, number })
 }

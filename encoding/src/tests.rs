@@ -1,4 +1,4 @@
-//! The properties that the crate promises, on records of every kind.
+//! Tests the crate's guarantees on every kind of record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// As a release of the second rules has them.
+/// A record as state machine version 2 defines it.
 #[derive(Debug, Clone, PartialEq, Record)]
 struct Parcel {
     #[n(1)]
@@ -32,7 +32,7 @@ enum Label {
     },
 }
 
-/// The same parcel as a release of the first rules knows it.
+/// The same record in version 1.
 #[derive(Debug, Clone, PartialEq, Record)]
 struct OldParcel {
     #[n(1)]
@@ -43,7 +43,7 @@ struct OldParcel {
     inner: Vec<OldParcel>,
 }
 
-/// Something that must always be there.
+/// A record with a required field.
 #[derive(Debug, Clone, PartialEq, Record)]
 struct Marked {
     #[n(1)]
@@ -83,7 +83,7 @@ fn marked() -> Marked {
 #[test]
 fn the_bytes_are_those_of_the_description() {
     let label = Some(Label::Stamped(300, String::new()));
-    // Length 13; field 1, 3 letters; field 2, variant 2 with 3 bytes: field 1, 300; field 3, 0.
+    // Length 13; field 1 with 3 bytes; field 2 is variant 2 with 3 bytes (its field 1 is 300); field 3 is 0.
     let expected =
         [13, 1 << 2 | 1, 3, b'A', b'n', b'n', 2 << 2 | 2, 2 << 1 | 1, 3, 1 << 2, 0xac, 2, 3 << 2, 0];
     assert_eq!(encode(&parcel(label)), expected);
@@ -115,7 +115,7 @@ fn what_a_later_release_wrote_is_refused_by_name_or_skipped() {
     let bytes = encode(&parcel(Some(Label::Stamped(7, "x".into()))));
     let unknown = |of| Unreadable::UnknownField { of, number: 2 };
     assert_eq!(decode::<OldParcel>(&bytes, Rules(1)), Err(unknown("OldParcel")));
-    // A newer build that passes for an older one refuses the same.
+    // A newer build that acts as version 1 rejects it too.
     assert_eq!(decode::<Parcel>(&bytes, Rules(1)), Err(unknown("Parcel")));
     assert_eq!(decode_skipping::<Parcel>(&bytes, Rules(1)), Ok(parcel(None)));
     assert_eq!(decode_skipping::<OldParcel>(&bytes, Rules(1)).unwrap().to, "Ann");
@@ -135,12 +135,12 @@ fn a_field_without_a_default_must_be_there() {
 #[test]
 fn bytes_that_no_writer_makes_are_refused() {
     let odd: [(&[u8], &str); 8] = [
-        (&[2, 5, 9], "a text ends early"),
+        (&[2, 5, 9], "a truncated string"),
         (&[4, 12, 1, 5, 0], "fields out of order"),
-        (&[4, 12, 1, 12, 1], "a field twice"),
+        (&[4, 12, 1, 12, 1], "a duplicate field"),
         (&[3, 12, 0x81, 0], "a number that is not in its shortest form"),
-        (&[2, 4, 1], "a field of another shape"),
-        (&[2, 7, 0], "a field of no shape"),
+        (&[2, 4, 1], "a field with the wrong wire type"),
+        (&[2, 7, 0], "a field with an unknown wire type"),
         (&[1, 12], "a field without a value"),
         (&[0, 0], "bytes after the value"),
     ];
@@ -180,7 +180,7 @@ proptest! {
     #[test]
     fn what_is_written_is_read_again(parcel in parcels(), mut marked in marks()) {
         prop_assert_eq!(decode::<Parcel>(&encode(&parcel), SECOND), Ok(parcel));
-        // Of an IPv6 address only what phones and nodes are reached by is kept.
+        // The flow label and scope ID of an IPv6 address are not encoded.
         marked.at = marked.at.map(|at| std::net::SocketAddr::new(at.ip(), at.port()));
         prop_assert_eq!(decode::<Marked>(&encode(&marked), SECOND), Ok(marked));
     }

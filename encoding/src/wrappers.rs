@@ -1,11 +1,12 @@
-//! What holds one other value.
+//! The encoding of `Option`, `Box`, `Arc` and `Result`.
 
 use std::sync::Arc;
 
 use crate::reader::or_absent;
 use crate::{Reader, Record, Rules, Shape, Unreadable, Writer};
 
-/// As a field: left out, or what it holds, its default too. Elsewhere: a list of none or one.
+/// As a field, `None` is omitted and `Some` is encoded as its inner value, even a default one. Elsewhere, an option is
+/// a list of zero or one elements.
 impl<T: Record> Record for Option<T> {
     const SHAPE: Shape = Shape::Bytes;
     const FIELD_SHAPE: Shape = T::SHAPE;
@@ -19,7 +20,7 @@ impl<T: Record> Record for Option<T> {
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let mut from = from.inner()?;
         let value = if from.is_at_end() { None } else { Some(T::take(&mut from)?) };
-        if from.is_at_end() { Ok(value) } else { Err(Unreadable::Malformed("an option holds too much")) }
+        if from.is_at_end() { Ok(value) } else { Err(Unreadable::Malformed("an option has more than one value")) }
     }
 
     fn absent() -> Option<Self> {
@@ -116,7 +117,7 @@ impl<T: Record, E: Record> Record for Result<T, E> {
     }
 }
 
-/// The only field.
+/// Decodes the only field of a `Result` variant.
 fn alone<T: Record>(from: &mut Reader<'_>) -> Result<T, Unreadable> {
     let mut found = None;
     while let Some(field) = from.field()? {

@@ -1,39 +1,36 @@
-//! Where records are written to.
+//! The encoder.
 
 use crate::Shape;
 
-/// Bytes that grow at their end.
+/// An output buffer for encoded values.
 #[derive(Debug, Default)]
 pub struct Writer {
     bytes: Vec<u8>,
 }
 
-/// Where something of unknown length began.
+/// The offset at which a value of yet unknown length starts.
 #[derive(Debug, Clone, Copy)]
 pub struct Mark(usize);
 
 impl Writer {
-    /// Goes on after what is there.
+    /// Appends to an existing buffer.
     pub fn after(bytes: Vec<u8>) -> Writer {
         Writer { bytes }
     }
 
-    /// What was written.
     pub fn into_bytes(self) -> Vec<u8> {
         self.bytes
     }
 
-    /// Bytes so far.
     pub fn len(&self) -> usize {
         self.bytes.len()
     }
 
-    /// Nothing was written.
     pub fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }
 
-    /// A number: seven bits a byte, the lowest first.
+    /// Writes a varint (LEB128): seven bits per byte, least significant first.
     pub fn number(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.bytes.push(number as u8 | 0x80);
@@ -42,7 +39,7 @@ impl Writer {
         self.bytes.push(number as u8);
     }
 
-    /// What comes before a field's value.
+    /// Writes a field's key: its number and wire type.
     pub fn key(&mut self, number: u32, shape: Shape) {
         let shape = match shape {
             Shape::Number => 0,
@@ -52,28 +49,28 @@ impl Writer {
         self.number(u64::from(number) << 2 | shape);
     }
 
-    /// Bytes with their length before them.
+    /// Writes length-prefixed bytes.
     pub fn bytes(&mut self, bytes: &[u8]) {
         self.number(bytes.len() as u64);
         self.raw(bytes);
     }
 
-    /// Bytes as they are.
+    /// Writes bytes without a length prefix.
     pub fn raw(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// What follows, up to [`Writer::end`], gets its length before it.
+    /// Starts a length-prefixed value, which [`Writer::end`] completes.
     pub fn begin(&mut self) -> Mark {
         let mark = Mark(self.bytes.len());
         self.bytes.push(0);
         mark
     }
 
-    /// Ends what was begun.
+    /// Fills in the length prefix of the value that started at the mark.
     pub fn end(&mut self, Mark(at): Mark) {
         let length = self.bytes.len().saturating_sub(at + 1);
-        // The place that was left is for one digit: what follows makes room for more.
+        // One byte was reserved for the length. A longer varint shifts the body.
         let more = digits(length as u64) - 1;
         let body = at + 1..self.bytes.len();
         self.bytes.resize(self.bytes.len() + more, 0);
@@ -88,7 +85,7 @@ impl Writer {
         }
     }
 
-    /// Begins a variant with fields. [`Writer::end_variant`] ends it.
+    /// Starts a variant, which [`Writer::end_variant`] completes.
     pub fn begin_variant(&mut self, variant: u32) -> (u32, Mark) {
         let before = Mark(self.bytes.len());
         self.number(u64::from(variant) << 1 | 1);
@@ -96,7 +93,8 @@ impl Writer {
         (variant, before)
     }
 
-    /// Ends a variant. One whose fields all have their defaults is written as one without any, so that it may gain some.
+    /// Completes a variant. If all fields have their defaults, it is encoded like a unit variant, so that a unit
+    /// variant can gain fields compatibly.
     pub fn end_variant(&mut self, (variant, Mark(before)): (u32, Mark)) {
         let body = before + digits(u64::from(variant) << 1);
         if self.bytes.len() == body + 1 {
@@ -108,7 +106,7 @@ impl Writer {
     }
 }
 
-/// Digits of a number.
+/// The number of bytes in a varint.
 fn digits(number: u64) -> usize {
     let bits = u64::BITS - (number | 1).leading_zeros();
     bits.div_ceil(7) as usize

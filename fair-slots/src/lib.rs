@@ -1,31 +1,31 @@
-//! Places for connections of which nobody knows yet whether they are worth one.
+//! A bounded table of unauthenticated connections with fair eviction, against connection floods (slowloris).
 //!
-//! Anybody can connect and then say nothing. So one place is always found for who comes: when all are taken, that one goes which has
-//! waited longest, of those of the *party* (an address, a token) that holds most of them. Who floods drives out himself alone.
+//! An attacker can connect and then stay idle, so the table always admits a new connection. When it is full, it evicts
+//! the oldest connection of the *source* (an address or a token) that holds the most slots. A flooding source therefore
+//! evicts only its own connections.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv6Addr};
 
-/// See the module. `P` is a party; `T` is what is needed to send one away.
+/// `P` identifies a source. `T` is the handle that closes an evicted connection.
 #[derive(Debug)]
 pub struct Places<P, T> {
     places: usize,
     next: u64,
     taken: BTreeMap<u64, (P, T)>,
     by_party: BTreeMap<P, BTreeSet<u64>>,
-    /// Parties by how many places they hold, and which of them waits longest.
+    /// Sources, ordered by the number of their slots and then by the age of their oldest one.
     most: BTreeSet<(usize, Reverse<u64>, P)>,
 }
 
 impl<P: Ord + Clone, T> Places<P, T> {
-    /// So many.
     pub fn of(places: usize) -> Places<P, T> {
         let (taken, by_party, most) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
         Places { places, next: 0, taken, by_party, most }
     }
 
-    /// Lets one in. Gives its number, and who had to go for it.
+    /// Admits a connection. Returns its slot number, and the handle of the evicted connection if the table was full.
     pub fn enter(&mut self, party: P, with: T) -> (u64, Option<T>) {
         let number = self.next;
         self.next += 1;
@@ -35,13 +35,14 @@ impl<P: Ord + Clone, T> Places<P, T> {
         (number, gone)
     }
 
-    /// The oldest of the party that holds most, the newcomer counted; of several such parties, the oldest of all.
+    /// Evicts the oldest connection of the source with the most slots, counting the new one. Among equal sources, the
+    /// oldest connection overall is evicted.
     fn drive_out(&mut self) -> Option<T> {
         let Reverse(number) = self.most.last()?.1;
         self.leave(number)
     }
 
-    /// One goes, if it is still here.
+    /// Frees a slot. Returns `None` if it was already freed or evicted.
     pub fn leave(&mut self, number: u64) -> Option<T> {
         let (party, with) = self.taken.remove(&number)?;
         self.change(&party, |numbers| numbers.remove(&number));
@@ -60,29 +61,28 @@ impl<P: Ord + Clone, T> Places<P, T> {
         }
     }
 
-    /// Which one of a party waits longest.
+    /// The oldest connection of a source.
     pub fn oldest_of(&self, party: &P) -> Option<&T> {
         let number = self.by_party.get(party)?.first()?;
         self.taken.get(number).map(|(_, with)| with)
     }
 
-    /// Who waits longest.
+    /// The oldest connection of all.
     pub fn oldest(&self) -> Option<&T> {
         self.taken.values().next().map(|(_, with)| with)
     }
 
-    /// How many are taken.
+    /// The number of occupied slots.
     pub fn len(&self) -> usize {
         self.taken.len()
     }
 
-    /// Whether none is taken.
     pub fn is_empty(&self) -> bool {
         self.taken.is_empty()
     }
 }
 
-/// What one host has to itself: in IPv6 a network of 64 bits.
+/// The key that identifies one host: its IPv4 address, or its IPv6 /64 network.
 pub fn network(from: IpAddr) -> IpAddr {
     match from.to_canonical() {
         IpAddr::V4(address) => IpAddr::V4(address),
@@ -90,7 +90,7 @@ pub fn network(from: IpAddr) -> IpAddr {
     }
 }
 
-/// How people write what [`network`] makes: `192.0.2.7`, `2001:db8::/64`.
+/// Formats a result of [`network`]: `192.0.2.7` or `2001:db8::/64`.
 pub fn written(network: IpAddr) -> String {
     if network.is_ipv6() { format!("{network}/64") } else { network.to_string() }
 }
@@ -99,7 +99,7 @@ pub fn written(network: IpAddr) -> String {
 mod tests {
     use super::*;
 
-    /// Four places: who comes from these hosts in turn, by number; who goes for each.
+    /// Admits a connection from each host into four slots. Returns the slot number that each admission evicts.
     fn gone(hosts: &[u8]) -> Vec<Option<u64>> {
         let mut places = Places::of(4);
         hosts.iter().zip(0..).map(|(host, number)| places.enter(*host, number).1).collect()

@@ -1,4 +1,5 @@
-//! Do not disturb by calendar: the leader fetches extensions' calendars, and commits who is busy until when.
+//! Calendar-based do not disturb (DND). The leader fetches each extension's calendar (iCalendar or CalDAV), and commits
+//! until when the extension is busy.
 
 mod icalendar;
 
@@ -14,11 +15,11 @@ use tandem_transport::http::{Web, WebError};
 use self::icalendar::Busy;
 use crate::runner::{Failure, Job};
 
-/// The time for one request.
+/// The timeout of one HTTP request.
 const WITHIN: Duration = Duration::from_secs(20);
-/// The most fetches of one tenant at once, so that its silent servers delay no other tenant.
+/// The most concurrent fetches per tenant, so that its unresponsive servers delay no other tenant.
 const AT_ONCE_OF_TENANT: usize = 5;
-/// Events are read this far ahead, and count while the server is down.
+/// How far ahead events are read. They still apply while the calendar server is down.
 const AHEAD_MS: u64 = 24 * 3_600_000;
 
 /// An extension and the source of its calendar. A changed source is a new key, which is fetched at once.
@@ -42,7 +43,7 @@ impl Source {
     }
 }
 
-/// What the two jobs share.
+/// The state that [`Fetch`] and [`Status`] share.
 pub(crate) struct Calendars {
     cluster: Cluster,
     web: OnceLock<Web>,
@@ -159,7 +160,7 @@ impl Job for Status {
     }
 }
 
-/// A file says all; what speaks CalDAV and has no file is asked for what is to come.
+/// Tries a plain GET for an iCalendar file first. If the URL has none, sends a CalDAV query for the upcoming events.
 async fn fetch(web: &Web, of: &Source, now: ClusterTime) -> Result<String, WebError> {
     let auth = of.auth.as_ref().map(|(user, password)| (user.as_str(), password.as_str()));
     let file = web.calendar(&of.url, auth, None, WITHIN).await;

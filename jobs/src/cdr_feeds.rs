@@ -1,5 +1,5 @@
-//! HTTP CDR feeds. The leader posts the CDRs in order, and commits each feed's position, from which the next leader
-//! continues. Delivery is at least once: a receiver recognises a repeated CDR by its `id`.
+//! HTTP CDR feeds (webhooks). The leader posts the CDRs in order and commits each feed's position, from which the next
+//! leader continues. Delivery is at least once: a receiver deduplicates CDRs by `id`.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::runner::{Failure, Job};
 
 /// The most CDRs in one request.
 const AT_ONCE: usize = 500;
-/// The time for one request.
+/// The timeout of one HTTP request.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) struct Feeds {
@@ -50,7 +50,7 @@ impl Job for Feeds {
             return Ok(());
         };
         let http =
-            self.http.get_or_init(client).as_ref().map_err(|error| format!("no HTTP client: {error}"))?;
+            self.http.get_or_init(client).as_ref().map_err(|error| format!("cannot create the HTTP client: {error}"))?;
         send(&self.cluster, http, &feed).await
     }
 
@@ -59,7 +59,7 @@ impl Job for Feeds {
             feed,
             why = failure.error,
             retry_s = failure.wait.as_secs(),
-            "CDRs wait for their server"
+            "cannot deliver CDRs to the feed's server; will retry"
         );
         metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed.clone()).increment(1);
     }
@@ -74,11 +74,11 @@ fn client() -> reqwest::Result<reqwest::Client> {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let redirects = || redirect::policy(Follow::SameRequest, |_| true);
     let builder = || reqwest::Client::builder().no_proxy().timeout(PATIENCE).redirect(redirects());
-    // A machine without any CA's certificates can still speak plain HTTP.
+    // A host without CA certificates can still use plain HTTP.
     builder().build().or_else(|_| builder().tls_certs_only([]).build())
 }
 
-/// Sends all that there are, piece by piece.
+/// Sends all pending CDRs in batches.
 async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Result<(), String> {
     loop {
         let view = cluster.view();
@@ -104,12 +104,12 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
         let answer = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
         if let Some(location) = redirect::location(&answer) {
             return Err(format!(
-                "it answers {} and redirects to {location}: correct the feed's `url`",
+                "the server returned {} and redirects to {location}: correct the feed's `url`",
                 answer.status()
             ));
         }
         if !answer.status().is_success() {
-            return Err(format!("it answers {}", answer.status()));
+            return Err(format!("the server returned {}", answer.status()));
         }
         let command = Command::FeedRead { feed: feed.name.clone(), next };
         crate::commit(cluster, command).await?;
@@ -135,7 +135,7 @@ pub(super) fn written(
     }
 }
 
-/// When it was signed, and HMAC-SHA256 over that, a dot and the body, in hexadecimal digits.
+/// Returns the Unix time, and the hexadecimal HMAC-SHA256 of that time, a dot and the body.
 fn signed(feed: &CdrFeed, body: &str) -> (String, String) {
     let time = jiff::Timestamp::now().as_second().to_string();
     let key = hmac::Key::new(hmac::HMAC_SHA256, feed.secret.0.as_bytes());

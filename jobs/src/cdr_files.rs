@@ -1,7 +1,7 @@
-//! CDRs in files for the provider's own programs: each node writes all of them, into one file for each day of UTC.
+//! CDR feeds to files. Each node writes every CDR, into one file per UTC day.
 //!
-//! `place` says how far a folder is. It follows the file that it speaks of, and what that has behind the place was written before a crash
-//! and is written anew: so each CDR stands in the files once.
+//! The file `place` holds a feed's cursor, and is updated after the CDR file. Bytes beyond the cursor were written just
+//! before a crash and are overwritten, so each CDR appears exactly once.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
@@ -18,17 +18,17 @@ use tandem_state::{State, TenantId};
 use crate::cdr_feeds;
 use crate::runner::{Failure, Job};
 
-/// That are written at once.
+/// The most CDRs in one write.
 const AT_ONCE: usize = 1_000;
 
-/// How far a folder is.
+/// A feed's progress, stored in the file `place`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Place {
-    /// The next CDR, counted over all that there are.
+    /// The sequence number of the next CDR in the archive.
     next: u64,
-    /// The file that is written.
+    /// The name of the current file.
     file: String,
-    /// So long it is.
+    /// The valid length of that file.
     bytes: u64,
 }
 
@@ -64,7 +64,7 @@ impl Job for Files {
 
     fn log_failure(&self, feed: &String, failure: &Failure, is_repeat: bool) {
         if !is_repeat {
-            tracing::warn!(feed, why = failure.error, "CDRs wait for their files");
+            tracing::warn!(feed, why = failure.error, "cannot write the CDR files; will retry");
         }
     }
 
@@ -74,7 +74,7 @@ impl Job for Files {
     }
 }
 
-/// Puts the path in front of an error's text.
+/// Prefixes an error with the path.
 fn at(path: &Path, error: impl std::fmt::Display) -> io::Error {
     io::Error::other(format!("{}: {error}", path.display()))
 }
@@ -86,7 +86,7 @@ fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, fir
         let cdrs = archive.cdrs_from(place.next, AT_ONCE).map_err(io::Error::other)?;
         let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(view, cdr)).collect();
         let Some(first) = cdrs.first() else { return Ok(()) };
-        // One that ended just before midnight may come after others of the next day.
+        // A CDR that ended just before midnight can follow CDRs of the next day. It goes into the current file.
         let file = file_of(first, feed.format).max(place.file.clone());
         let same_day = cdrs.iter().take_while(|cdr| file_of(cdr, feed.format) <= file).count();
         let cdrs = cdrs.get(..same_day).unwrap_or_default().to_vec();
@@ -108,7 +108,7 @@ fn file_of(cdr: &CdrView, format: CdrFormat) -> String {
     format!("{}.{kind}", cdr.end.get(..10).unwrap_or_default())
 }
 
-/// Behind others there is no line with the names of the columns.
+/// Formats CDRs for a file. Only the first batch of a file has the header line.
 fn text(view: &State, format: CdrFormat, cdrs: Vec<CdrView>, is_first: bool) -> io::Result<String> {
     if format == CdrFormat::Json {
         let lines = cdrs.iter().map(serde_json::to_string).collect::<Result<Vec<_>, _>>()?;
@@ -164,7 +164,7 @@ mod tests {
         let place =
             Place { next: 1, file: "2014-09-21.csv".into(), bytes: fs::metadata(&path).unwrap().len() };
         write(&folder, &place).unwrap();
-        // The place was not written any more.
+        // Simulates a crash before the cursor is updated.
         append(&path, place.bytes, b"half a li").unwrap();
         assert_eq!(read(&folder).unwrap(), Some(place.clone()));
         append(&path, place.bytes, text(false).as_bytes()).unwrap();

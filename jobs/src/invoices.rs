@@ -9,7 +9,7 @@ use tandem_state::{ClusterTime, Command, Month, State, TenantId};
 
 use crate::runner::{Failure, Job};
 
-/// CDRs or ledger entries that are read at once.
+/// The page size for reading CDRs and ledger entries.
 const PAGE: usize = 1_000;
 
 pub(crate) struct Invoicing(pub(crate) Cluster);

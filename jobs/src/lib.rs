@@ -1,8 +1,8 @@
-//! Background jobs of the back office: invoicing, billing periods, mail, calendars and CDR feeds.
+//! Background jobs: invoicing, billing periods, e-mail, calendars and CDR feeds.
 //!
-//! A job says which tasks are due and how to run one. The [`runner`] owns everything else: leadership, the interval,
-//! concurrency, back-off and the metric. The binary runs each [`Service`] under its supervisor, which restarts it after
-//! a panic. Start reading at [`runner::Job`].
+//! A job lists its due tasks and runs one. The [`runner`] handles everything else: leadership, the interval,
+//! concurrency, back-off and metrics. The binary runs each [`Service`] under its supervisor, which restarts it after a
+//! panic. Start reading at [`runner::Job`].
 //!
 //! This crate never knows SIP, calls or actors.
 
@@ -64,7 +64,7 @@ pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
     ]
 }
 
-/// Commits a command in this node's name. After an error the command may or may not have been applied.
+/// Proposes a command with this node as the principal. After an error, the command may or may not have been applied.
 async fn propose(cluster: &Cluster, command: Command) -> Result<Outcome, String> {
     match cluster.propose(Principal::Node(cluster.node_id()), None, command).await {
         Ok(committed) => Ok(committed.outcome),
@@ -75,7 +75,7 @@ async fn propose(cluster: &Cluster, command: Command) -> Result<Outcome, String>
     }
 }
 
-/// Like [`propose`], and a refusal is an error too.
+/// Like [`propose`], but also treats a refusal as an error.
 async fn commit(cluster: &Cluster, command: Command) -> Result<(), String> {
     propose(cluster, command).await?.map(drop).map_err(|refusal| refusal.to_string())
 }

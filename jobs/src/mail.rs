@@ -1,4 +1,5 @@
-//! Sends e-mail: voicemail, faxes and invoices. The outbox is in the replicated state, so it outlives every node.
+//! Sends e-mail through SMTP relays: voicemail, faxes and invoices. The outbox is in the replicated state, so it
+//! survives the failure of any node.
 
 mod voicemail;
 
@@ -14,7 +15,8 @@ use tandem_transport::smtp::{self, Letter, MailError, Relay};
 
 use crate::runner::{Failure, Job};
 
-/// The time for a mail's first SMTP exchange. Each retry gets twice as much, so a slow server accepts it in the end.
+/// The timeout of a mail's first SMTP exchange. It doubles with each retry, so that a slow server eventually accepts
+/// the mail.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const TIMEOUT_MAX: Duration = Duration::from_secs(160);
 /// A relay that timed out is tried last for this long.
@@ -56,7 +58,7 @@ impl Job for Outbox {
     fn log_failure(&self, (tenant, id): &Row, failure: &Failure, _: bool) {
         metrics::counter!("tandem_mails_refused_total").increment(1);
         let retry_s = failure.wait.as_secs();
-        tracing::warn!(%tenant, message = id, why = failure.error, retry_s, "an e-mail waits");
+        tracing::warn!(%tenant, message = id, why = failure.error, retry_s, "cannot send an e-mail; will retry");
     }
 
     fn report(&self, failures: Vec<(&Row, &Failure)>) {
@@ -102,12 +104,12 @@ async fn send(
         return Ok(());
     };
     let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
-    let bytes = bytes.ok_or("its file is at no node that can be reached")?;
+    let bytes = bytes.ok_or("the attachment is not on any reachable node")?;
     let written = |relay: &MailRelay| match (invoice, message) {
         (Some(invoice), _) => letter_with_invoice(&view, *tenant, invoice, relay, due, &bytes),
         (None, message) => letter(&view, *tenant, message?, relay, due, &bytes),
     };
-    let mut why = "there is no mail relay: name one under `mail_relays`".to_owned();
+    let mut why = "no mail relay is configured: add one under `mail_relays`".to_owned();
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), silent.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
@@ -121,7 +123,7 @@ async fn send(
             }
             Err(error) => {
                 if matches!(error, MailError::TimedOut(_)) {
-                    tracing::warn!(relay = relay.name, %error, "a mail relay is silent: the others are tried first");
+                    tracing::warn!(relay = relay.name, %error, "a mail relay timed out; trying the other relays first");
                     silent.add(&relay.name);
                 }
                 why = format!("{}: {error}", relay.name);

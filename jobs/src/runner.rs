@@ -1,6 +1,7 @@
-//! The one loop that runs every job.
+//! The loop that runs every job.
 //!
-//! Each task has a key and runs on its own, so a slow destination delays no other. A key never runs twice at once.
+//! Each task has a key and runs independently, so a slow destination delays no other. A key never runs twice
+//! concurrently.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -34,7 +35,7 @@ pub trait Job: Send + Sync + 'static {
     /// Runs one task, which has failed `failures` times in a row. The task bounds its own time.
     fn run(&self, key: &Self::Key, failures: u32) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Whether a task may start beside those that run.
+    /// Whether a task may start while these tasks are running.
     fn may_start<'a>(_key: &Self::Key, _running: impl Iterator<Item = &'a Self::Key>) -> bool {
         true
     }
@@ -45,7 +46,7 @@ pub trait Job: Send + Sync + 'static {
     /// Receives the tasks whose last run failed, after each round, to show them in `tandem doctor`.
     fn report(&self, _failures: Vec<(&Self::Key, &Failure)>) {}
 
-    /// Called in each round in which another node leads.
+    /// Called in each round in which this node is not the leader.
     fn stand_by(&self) {}
 }
 
@@ -162,7 +163,7 @@ mod tests {
 
     use super::*;
 
-    /// Its keys say how their tasks behave.
+    /// A job whose keys select how their tasks behave.
     struct Scripted {
         keys: Vec<&'static str>,
         began: Instant,

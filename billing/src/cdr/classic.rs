@@ -10,7 +10,7 @@ use super::CdrView;
 
 const HEADER: &str = "From\tTo\tDate/Time\tDuration\tBilling\tCost\tStatus\n";
 
-/// CDRs in their given order, each in its tenant's zone (UTC where none is known).
+/// Formats the CDRs in the given order, each in its tenant's time zone (UTC if that is unknown).
 pub fn layout(cdrs: &[CdrView], zones: &BTreeMap<String, TimeZone>) -> String {
     let rows = cdrs.iter().map(|cdr| row(cdr, zones.get(&cdr.tenant).unwrap_or(&TimeZone::UTC)));
     HEADER.to_owned() + &rows.collect::<String>()
@@ -30,7 +30,7 @@ fn row(cdr: &CdrView, zone: &TimeZone) -> String {
     columns.join("\t") + "\n"
 }
 
-/// `John Doe (101)`, or the bare number; a tab, which would break the row, is a blank.
+/// `John Doe (101)`, or only the number. A tab would break the row, and becomes a space.
 fn party(name: &str, number: &str) -> String {
     let text = if name.is_empty() { number.to_owned() } else { format!("{name} ({number})") };
     plain(&text.replace('\t', " "))
@@ -45,7 +45,7 @@ fn local_time(start: &str, zone: &TimeZone) -> String {
     )
 }
 
-/// `HH:MM:SS`; hours go on past 99.
+/// `HH:MM:SS`. The hours can exceed 99.
 fn clock(seconds: u32) -> String {
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }

@@ -5,7 +5,7 @@ use tandem_state::escape::plain;
 
 use super::CdrView;
 
-/// One line a CDR, columns as in JSON with the members of `quality` behind.
+/// A header and one line per CDR. The columns follow the JSON fields, with those of `quality` last.
 pub fn layout(cdrs: &[CdrView]) -> serde_json::Result<String> {
     const QUALITY: [&str; 6] =
         ["mos_x100", "loss_ppm", "jitter_us", "longest_gap_ms", "caller_packets", "callee_packets"];
@@ -44,7 +44,8 @@ pub fn layout(cdrs: &[CdrView]) -> serde_json::Result<String> {
     Ok(text)
 }
 
-/// A value as a CSV field (RFC 4180), always on one line; a text that a spreadsheet would take for a formula is disarmed.
+/// Formats a value as a CSV field (RFC 4180), always on one line. Text that a spreadsheet would run as a formula is
+/// escaped (CSV injection).
 fn field(value: Option<&Value>) -> String {
     let text = match value {
         None | Some(Value::Null) => String::new(),

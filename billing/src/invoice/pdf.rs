@@ -1,4 +1,4 @@
-//! The invoice on A4 paper.
+//! Renders an invoice as an A4 PDF.
 
 use krilla::geom::{PathBuilder, Point, Size};
 use krilla::page::PageSettings;
@@ -14,20 +14,20 @@ use super::{Document, Had, Usage};
 const REGULAR: &[u8] = include_bytes!("../../fonts/Inter-Regular.otf");
 const BOLD: &[u8] = include_bytes!("../../fonts/Inter-SemiBold.otf");
 
-/// In points.
+/// All lengths are in points.
 const WIDTH: f32 = 595.0;
 const HEIGHT: f32 = 842.0;
 const MARGIN: f32 = 56.0;
 const TEXT: f32 = 10.0;
 const LINE: f32 = 16.0;
-/// Where the table begins on the first page and on the others, and where it ends.
+/// The top of the table on the first page and on later pages, and its bottom.
 const FIRST: f32 = 300.0;
 const NEXT: f32 = 90.0;
 const LAST: f32 = 700.0;
-/// The right ends of the columns with figures.
+/// The right edges of the numeric columns.
 const COLUMNS: [f32; 3] = [370.0, 450.0, WIDTH - MARGIN];
 
-/// A font for shaping and for the file.
+/// A font, loaded both for text shaping and for embedding in the PDF.
 struct Letters<'a> {
     face: Face<'a>,
     font: Font,
@@ -38,13 +38,13 @@ impl Letters<'_> {
         Some(Letters { face: Face::from_slice(bytes, 0)?, font: Font::new(bytes.to_vec().into(), 0)? })
     }
 
-    /// The glyphs of a text, and its width at size 1. Figures are as wide as each other, so that columns of them line up.
+    /// Returns the glyphs of a text and its width at size 1. Uses tabular digits, so that columns of numbers line up.
     fn shape(&self, text: &str) -> (Vec<KrillaGlyph>, f32) {
         let mut buffer = UnicodeBuffer::new();
         buffer.push_str(text);
         let tabular = Feature::new(rustybuzz::ttf_parser::Tag::from_bytes(b"tnum"), 1, ..);
         let shaped = rustybuzz::shape(&self.face, &[tabular], buffer);
-        #[expect(clippy::cast_precision_loss, reason = "units of a font are small")]
+        #[expect(clippy::cast_precision_loss, reason = "font units are small")]
         let em = |units: i32| units as f32 / self.face.units_per_em() as f32;
         let ends = shaped.glyph_infos().iter().skip(1).map(|info| info.cluster as usize).chain([text.len()]);
         let glyphs = shaped.glyph_infos().iter().zip(shaped.glyph_positions()).zip(ends);
@@ -69,7 +69,7 @@ impl Letters<'_> {
     }
 }
 
-/// What is written on a page.
+/// Draws text and lines on one page.
 struct Pen<'a, 'b> {
     surface: Surface<'b>,
     regular: &'a Letters<'a>,
@@ -83,7 +83,7 @@ impl Pen<'_, '_> {
         self.surface.draw_glyphs(Point::from_xy(x, y), &glyphs, letters.font.clone(), text, size, false);
     }
 
-    /// So that it ends there.
+    /// Writes right-aligned text.
     fn write_to(&mut self, right: f32, y: f32, size: f32, is_bold: bool, text: &str) {
         let (_, width) = if is_bold { self.bold } else { self.regular }.shape(text);
         self.write(right - width * size, y, size, is_bold, text);
@@ -143,7 +143,7 @@ pub(crate) fn print(document: &Document, number: &str) -> Option<Vec<u8>> {
     }
 }
 
-/// How many rows there is room for.
+/// The number of table rows that fit below `top`.
 fn rows_from(top: f32) -> usize {
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a page has few lines")]
     let rows = ((LAST - top) / LINE) as usize;
@@ -166,7 +166,7 @@ fn lines(top: f32) -> impl Iterator<Item = f32> {
     std::iter::successors(Some(top), |y| Some(y + 14.0))
 }
 
-/// Gives where it ends.
+/// Draws the table and returns its bottom edge.
 fn table(pen: &mut Pen<'_, '_>, top: f32, rows: &[[String; 4]]) -> f32 {
     pen.write(MARGIN, top, TEXT, true, "What");
     for (name, right) in ["Calls", "Minutes", "Amount"].into_iter().zip(COLUMNS) {

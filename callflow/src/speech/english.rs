@@ -1,4 +1,4 @@
-//! English: numbers, dates, times and amounts as words. Each is a recording that ships, named `say-WORD`.
+//! Speaks numbers, dates, times and amounts in English. Each word is a shipped prompt named `say-WORD`.
 
 use jiff::civil::{Date, DateTime, Time};
 
@@ -17,16 +17,16 @@ const MONTHS: [&str; 12] = [
     "december",
 ];
 
-/// By its code: one of it and several, one of its hundredths and several.
+/// ISO 4217 codes, with the singular and plural of the major and the minor unit.
 const CURRENCIES: [(&[&str], [&str; 4]); 3] = [
     (&["GBP"], ["pound", "pounds", "penny", "pence"]),
     (&["EUR"], ["euro", "euros", "cent", "cents"]),
     (&["USD", "CAD", "AUD", "NZD"], ["dollar", "dollars", "cent", "cents"]),
 ];
 
-/// The largest number that is spoken as one.
+/// Larger numbers are spelled digit by digit.
 const NUMBER_MAX: u64 = 999_999_999_999;
-/// Letters and digits that are spoken at most.
+/// The most characters that are spelled.
 const CHARACTERS_MAX: usize = 50;
 
 type Words = Vec<String>;
@@ -69,7 +69,7 @@ fn whole(number: u64) -> Words {
     words
 }
 
-/// `2026-12-21`, whatever follows.
+/// `2026-12-21`. Any text after the date is ignored.
 pub(super) fn date(text: &str) -> Option<Words> {
     let date: Date = text.get(..10)?.parse().ok()?;
     let day = u64::from(date.day().unsigned_abs());
@@ -103,7 +103,7 @@ fn year(year: u64) -> Words {
     [whole(century), rest].concat()
 }
 
-/// `14:05`, or that in a date and time.
+/// `14:05`, alone or as part of a date and time.
 pub(super) fn time(text: &str) -> Option<Words> {
     let at = text.parse::<DateTime>().map(DateTime::time).or_else(|_| text.parse::<Time>()).ok()?;
     let (hour, minute) = (at.hour().unsigned_abs(), at.minute().unsigned_abs());
@@ -137,7 +137,7 @@ pub(super) fn amount(text: &str) -> Option<Words> {
     Some(words)
 }
 
-/// One after the other; what is neither letter nor digit is left out.
+/// Spells the ASCII letters and digits, and skips other characters.
 pub(super) fn characters(text: &str) -> Words {
     let spoken = text.chars().filter(char::is_ascii_alphanumeric).take(CHARACTERS_MAX);
     spoken.map(|one| one.to_ascii_lowercase().to_string()).collect()
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
     use crate::prompt::shipped;
 
-    /// All of what is said ships.
+    /// Joins the words, and asserts that each has a shipped prompt.
     fn said(words: Option<Words>) -> String {
         let words = words.unwrap();
         for word in &words {

@@ -1,4 +1,4 @@
-//! `collect`: the caller types a number.
+//! The `collect` step: reads DTMF digits, such as a PIN or an account number, into a variable.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -11,34 +11,46 @@ use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::variables::is_name;
 
-/// Asks for digits and keeps them under a name, for steps that follow. `#` ends them, `*` begins anew. They are in no log.
+/// Plays a prompt and stores the caller's DTMF digits in a variable, for later `say` and `http` steps. The input ends
+/// with `#`, after `most` digits, or after a pause of `timeout`. `*` discards the digits and replays the prompt. The
+/// digits are never logged or replicated.
+///
+/// Outcomes:
+///
+/// - `done`: the caller entered at least `least` digits.
+/// - `timeout`: the caller entered nothing on the last try.
+/// - `invalid`: the caller entered too few digits on the last try. Without a next step, it uses that of `timeout`.
+///
+/// Example: `{"prompt": "enter-pin", "as": "pin", "least": 4, "most": 8}`.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Collect {
-    /// What is heard.
+    /// Prompt. The name of a shipped or uploaded prompt that asks for the digits. The first digit interrupts it.
+    /// Required. Example: `"enter-pin"`.
     #[n(1)]
     #[schema(value_type = String)]
     pub prompt: Prompt,
-    /// The name, such as `pin`.
+    /// Variable. The name under which the digits are stored: 1 to 32 characters from a-z, 0-9 and `_`. Required.
+    /// Example: `"pin"`.
     #[n(2)]
     #[serde(rename = "as")]
     pub name: String,
-    /// The least digits.
+    /// Minimum digits. Shorter input counts as a failed try. From 1 to the maximum. Example: `4`.
     #[n(3)]
     pub least: u32,
-    /// The most; with the last of them it is done.
+    /// Maximum digits. The input ends as soon as it has this many digits. At most 40. Example: `8`.
     #[n(4)]
     pub most: u32,
-    /// How long the caller may think after the prompt, and between two digits.
+    /// Timeout. How long to wait after the prompt and between digits, from 1s to 60s. Example: `"5s"`.
     #[n(5)]
     #[schema(value_type = String)]
     pub timeout: Span,
-    /// How often the prompt is heard at most.
+    /// Tries. How many tries the caller gets, from 1 to 10. Example: `3`.
     #[n(6)]
     pub tries: u32,
 }
 
-/// The most digits that somebody can be asked for.
+/// The upper limit of `most`.
 const DIGITS_MAX: u32 = 40;
 
 impl Default for Collect {
@@ -62,7 +74,6 @@ impl Kind for Collect {
         if fits { Ok(()) } else { Err(format!("`least` and `most` are 1 to {DIGITS_MAX}, in this order")) }
     }
 
-    /// Who typed too little is told so; what follows on silence serves for that too.
     fn instead_of(outcome: &str) -> Option<&'static str> {
         (outcome == "invalid").then_some("timeout")
     }
@@ -82,7 +93,7 @@ impl Kind for Collect {
                 stand.take();
                 vec![Wish::Play(again())]
             }
-            // Who has begun to press has been given his time.
+            // A digit has already set the timer.
             Event::Played if !stand.typed().is_empty() => Vec::new(),
             Event::Played => vec![Wish::Wake(self.timeout)],
             Event::Digit('#') => self.typed(stand),
@@ -120,7 +131,7 @@ mod tests {
         Collect { prompt, name: "pin".into(), least: 2, most: 4, tries: 2, ..Collect::default() }
     }
 
-    /// What it says to the last of these events.
+    /// The actions for the last of these events.
     fn last(events: &[Event]) -> Vec<Wish> {
         let (then, mut stand) = (Then::new(), Typing::default());
         events.iter().map(|event| pin().take(&mut stand, event.clone(), &then)).last().unwrap()

@@ -1,4 +1,4 @@
-//! `dial`: extensions ring.
+//! The `dial` step: rings extensions in parallel (ring group), in sequence (hunt group) or staggered.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,50 +8,62 @@ use super::{Event, Kind, Named, Wish};
 use crate::duration::Span;
 use crate::graph::Then;
 
-/// Rings extensions; the first answer takes the call. They ring all at once, unless told otherwise.
+/// Rings up to ten extensions: all together (ring group), one after another (hunt group), or staggered. The first
+/// extension to answer gets the call, and the call flow ends. The extensions' call forwarding is ignored.
+///
+/// If no extension answers, the outcome is the first of these that applies:
+///
+/// - `no_answer`: an extension rang until the ring time expired.
+/// - `declined`: an extension rejected the call.
+/// - `busy`: an extension was busy.
+/// - `unreachable`: no extension could be reached, for example because none is registered.
+///
+/// An outcome without a next step uses that of `no_answer`.
+///
+/// Example: `{"to": ["101", "102"], "ring": "20s"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Dial {
-    /// Their numbers.
+    /// Extensions. The numbers of 1 to 10 extensions, in the order in which they start to ring.
+    /// Example: `["101", "102"]`.
     #[n(1)]
     pub to: Vec<String>,
-    /// For how long; left out, as long as calls ring here. Where one follows another, this is how long the last one rings.
+    /// Ring time. From 1s to 10m; 60s if omitted. With `in_turn` it applies to each extension, and with `delay` it
+    /// counts from when the last one starts to ring. Example: `"20s"`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub ring: Option<Span>,
-    /// One after the other: each rings so long, and stops before the next one begins.
+    /// Ring in sequence. Each extension stops ringing before the next one starts. Cannot be combined with `delay`.
     #[n(3)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub in_turn: bool,
-    /// Each begins so much later than the one before it, which rings on.
+    /// Stagger delay. Each extension starts to ring this long after the previous one, which keeps ringing. From 1s to
+    /// 2m. If omitted, the extensions are not staggered. Example: `"5s"`.
     #[n(4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub delay: Option<Span>,
 }
 
-/// How far it has come. Who rings stands among the legs of the call.
+/// The replicated state of a `dial` step. The ringing phones are stored with the call's legs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Stand {
-    /// So many of them have begun to ring.
+    /// How many of the extensions have been dialled.
     #[n(1)]
     begun: u32,
-    /// One of them rang in vain.
     #[n(2)]
     was_unanswered: bool,
-    /// One of them was busy.
     #[n(3)]
     was_busy: bool,
-    /// One of them declined.
     #[n(4)]
     was_declined: bool,
 }
 
-/// Extensions that one step rings.
+/// The most targets of one step.
 const TO_MAX: usize = 10;
 
-/// What steps that ring somebody have in common.
+/// Validates the settings that `dial` and `follow` share.
 pub(super) fn check(targets: usize, ring: Option<Span>) -> Result<(), String> {
     if !(1..=TO_MAX).contains(&targets) {
         return Err(format!("`to` names 1 to {TO_MAX} numbers"));
@@ -60,7 +72,7 @@ pub(super) fn check(targets: usize, ring: Option<Span>) -> Result<(), String> {
     if ring.is_some_and(is_odd) { Err("`ring` is 1s to 10m".to_owned()) } else { Ok(()) }
 }
 
-/// A phone that is off is as good as one that nobody answers.
+/// Every other dial failure falls back to `no_answer`.
 pub(super) fn instead_of(outcome: &str) -> Option<&'static str> {
     matches!(outcome, "busy" | "declined" | "unreachable").then_some("no_answer")
 }
@@ -94,7 +106,7 @@ impl Kind for Dial {
     fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
         let begun = usize::try_from(stand.begun).unwrap_or(usize::MAX);
         match event {
-            // At another node, where nobody rings any more.
+            // After a takeover nothing rings, so the current extensions are dialled again.
             Event::Began if self.in_turn => self.ring(stand, begun.saturating_sub(1), begun.max(1)),
             Event::Began if self.delay.is_some() => self.ring(stand, 0, begun.max(1)),
             Event::Began => self.ring(stand, 0, self.to.len()),
@@ -122,7 +134,7 @@ impl Kind for Dial {
 }
 
 impl Dial {
-    /// These begin to ring.
+    /// Dials the extensions with the indices `from..to`.
     fn ring(&self, stand: &mut Stand, from: usize, to: usize) -> Vec<Wish> {
         stand.begun = u32::try_from(to).unwrap_or(u32::MAX);
         let some = self.to.get(from..to).unwrap_or_default().to_vec();
@@ -168,7 +180,7 @@ mod tests {
         let mut take = |event| dial.take(&mut stand, event, &then);
         assert_eq!(take(Began), [ring(&["101"])]);
         assert_eq!(take(Unanswered("busy")), [ring(&["102"])]);
-        assert_eq!(take(Began), [ring(&["102"])], "at another node");
+        assert_eq!(take(Began), [ring(&["102"])], "after a takeover");
         assert_eq!(take(Unanswered("no_answer")), [ring(&["103"])]);
         assert_eq!(take(Unanswered("unreachable")), end("no_answer"));
     }
@@ -181,8 +193,8 @@ mod tests {
         let mut take = |event| dial.take(&mut stand, event, &then);
         assert_eq!(take(Began), [ring(&["101"]), Wish::Wake(delay)]);
         assert_eq!(take(Woke), [ring(&["102"]), Wish::Wake(delay)]);
-        assert_eq!(take(Began), [ring(&["101", "102"]), Wish::Wake(delay)], "at another node");
-        assert_eq!(take(Unanswered("busy")), [ring(&["103"])], "nobody waits for nothing");
+        assert_eq!(take(Began), [ring(&["101", "102"]), Wish::Wake(delay)], "after a takeover");
+        assert_eq!(take(Unanswered("busy")), [ring(&["103"])], "the delay is skipped when nothing rings");
         assert_eq!(take(Unanswered("unreachable")), end("busy"));
     }
 

@@ -1,4 +1,4 @@
-//! `fax`: a machine sends a fax, or takes one.
+//! The `fax` step: receives a fax (fax to e-mail), or sends one for a scheduled call.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,32 +8,42 @@ use super::{Event, Kind, Named, Wish};
 use crate::duration::Span;
 use crate::graph::Then;
 
-/// Takes a fax for an extension, which has it among its messages, and by e-mail where it has an address.
+/// Receives a fax by T.38 or G.711 and stores it in an extension's mailbox. If the extension has an e-mail address,
+/// Tandem also sends the fax there as a PDF.
+///
+/// Outcomes:
+///
+/// - `done`: all pages were received.
+/// - `failed`: the transmission failed or was incomplete.
+///
+/// Example: `{"of": "101"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Fax {
-    /// For whom it is.
+    /// Extension. The number of the extension whose mailbox gets the fax. Required. Example: `"101"`.
     #[n(1)]
     pub of: String,
-    /// Instead: this document goes to whom the switch has called for that.
+    /// Document to send. Set only for a scheduled call that sends this file instead of receiving a fax.
+    /// Example: `"offer"`.
     #[n(2)]
     #[serde(skip)]
     pub sends: String,
-    /// T.38 is neither offered nor accepted: for carriers whose T.38 does not work.
+    /// Audio only. Tandem neither offers nor accepts T.38, and the fax stays on G.711. Use it for carriers with broken
+    /// T.38.
     #[n(3, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub g711_only: bool,
 }
 
-/// What the log keeps of a fax. One that was under way at a lost node begins anew.
+/// The replicated state of a `fax` step. After a takeover, an unfinished fax restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Stand {
-    /// All pages are there.
+    /// All pages have been transferred.
     #[n(1)]
     pub is_done: bool,
 }
 
-/// The machines say goodbye, and the log hears of it, before the call ends.
+/// Delays the end of the step, so that the fax machines can disconnect and the result is replicated first.
 const SETTLES: Span = Span::seconds(3);
 
 impl Kind for Fax {

@@ -1,4 +1,4 @@
-//! `follow`: a call goes after a person, and he is told who calls before he takes it.
+//! The `follow` step: find-me/follow-me with call screening.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -10,37 +10,47 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Asks the caller for his name, and rings mobiles or other phones. Who answers hears the name and takes the call by pressing 1. Without
-/// that nobody is put through, so that no mobile's own voicemail gets the call.
+/// Follow-me with call screening. Records the caller's name, and then rings all numbers together, such as mobiles. A
+/// callee who answers hears the name and presses 1 to accept the call, so a mobile's own voicemail cannot take it. The
+/// call flow ends when a callee accepts.
+///
+/// Outcomes:
+///
+/// - `no_answer`: the call was not accepted within the ring time.
+/// - `busy`: the destination was busy.
+/// - `declined`: the call was rejected.
+/// - `unreachable`: no destination could be reached.
+///
+/// An outcome without a next step uses that of `no_answer`.
+///
+/// Example: `{"to": ["101", "+442079460000"], "ring": "30s"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Follow {
-    /// Whom, as an extension would dial them.
+    /// Numbers. 1 to 10 extensions or PSTN numbers, as an extension would dial them.
+    /// Example: `["101", "+442079460000"]`.
     #[n(1)]
     pub to: Vec<String>,
-    /// For how long; left out, as long as calls ring here.
+    /// Ring time. From 1s to 10m; 60s if omitted. Example: `"30s"`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub ring: Option<Span>,
 }
 
-/// A call that looks for somebody. At another node it begins anew: the name is said again.
+/// The replicated state of a `follow` step. After a takeover the step restarts, and records the name again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub enum Stand {
-    /// The caller is asked for his name.
     #[default]
     #[n(1)]
     Asking,
-    /// He says it.
     #[n(2)]
     Speaking,
-    /// Phones ring.
     #[n(3)]
     Ringing,
 }
 
-/// The longest name.
+/// The longest recording of the caller's name.
 const NAME: Span = Span::seconds(4);
 
 impl Kind for Follow {

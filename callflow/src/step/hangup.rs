@@ -1,4 +1,4 @@
-//! `hangup`: the end.
+//! The `hangup` step: ends the call.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -7,7 +7,9 @@ use utoipa::ToSchema;
 use super::{Event, Kind, Wish};
 use crate::graph::Then;
 
-/// Ends the call.
+/// Ends the call. The step has no settings and no outcomes.
+///
+/// Example: `{}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Hangup {}
@@ -15,7 +17,7 @@ pub struct Hangup {}
 impl Kind for Hangup {
     type Stand = ();
 
-    /// Nothing follows.
+    /// `then` must be empty.
     const OUTCOMES: &'static str = "nothing";
 
     fn ends_with(&self, _: &str) -> bool {

@@ -1,4 +1,4 @@
-//! `hold`: the caller waits.
+//! The `hold` step: plays music on hold (MOH).
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,15 +9,21 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Plays music for a while.
+/// Plays music on hold for a fixed time.
+///
+/// Outcome:
+///
+/// - `done`: the time has elapsed.
+///
+/// Example: `{"music": "hold-music", "for": "2m"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Hold {
-    /// What is heard, over and over.
+    /// Music. The name of a shipped or uploaded prompt, which plays in a loop. Example: `"hold-music"`.
     #[n(1)]
     #[schema(value_type = String)]
     pub music: Prompt,
-    /// For how long.
+    /// Duration. How long the music plays, from 1s to 1h. Example: `"2m"`.
     #[n(2)]
     #[serde(rename = "for")]
     #[schema(value_type = String)]

@@ -1,4 +1,4 @@
-//! `http`: a server of the customer's says what comes next.
+//! The `http` step: a webhook on the customer's server chooses the outcome and sets variables.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,43 +9,50 @@ use crate::duration::Span;
 use crate::graph::{Then, is_name as is_outcome};
 use crate::variables::{Values, is_name};
 
-/// Asks a server by POST with `{"call", "from", "to", "values": {...}}`, and takes `{"outcome": "passed", "values": {"mark": "87"}}` as its answer.
-/// Both parts of that may be left out; the outcome is then `done`.
+/// Calls a webhook, which chooses the outcome and can set variables. Tandem sends a POST with the JSON fields `call`,
+/// `from`, `to` and `values`. The server replies with JSON such as `{"outcome": "passed", "values": {"mark": "87"}}`,
+/// in which both fields are optional.
+///
+/// Outcomes:
+///
+/// - the `outcome` in the reply: 1 to 63 letters, digits, `-` and `_`. Without a next step, it uses that of `failed`.
+/// - `done`: the reply has no `outcome`.
+/// - `failed`: a timeout, a connection error, a status other than 2xx, or an invalid reply.
+///
+/// Example: `{"url": "https://example.com/result", "sends": ["pin"], "returns": ["mark"]}`.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Http {
-    /// `https://` or `http://`. Addresses inside of the provider's networks are refused, unless the provider lets them be asked.
+    /// URL. An `https://` or `http://` URL of up to 500 characters, without credentials. Private addresses are refused
+    /// unless the operator allows them in `inner_networks`. Required. Example: `"https://example.com/result"`.
     #[n(1)]
     pub url: String,
-    /// Which values the server is told.
+    /// Variables to send. The names of the variables in the request's `values`. Another step must set each of them.
+    /// Example: `["number", "pin"]`.
     #[n(2)]
     pub sends: Vec<String>,
-    /// Which values it gives.
+    /// Variables to receive. The names of the variables to take from the reply's `values`; others are ignored. Values
+    /// are cut to 200 bytes. `sends` and `returns` together can name 20 variables. Example: `["mark"]`.
     #[n(3)]
     pub returns: Vec<String>,
-    /// It has failed if it does not answer in this time.
+    /// Timeout. How long to wait for the reply, from 1s to 30s. Example: `"5s"`.
     #[n(4)]
     #[schema(value_type = String)]
     pub timeout: Span,
 }
 
-/// What a server is asked.
+/// A webhook request with its variables resolved.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Question {
-    /// Where.
     pub url: String,
-    /// What it is told.
     pub values: Values,
-    /// How long its answer is waited for.
     pub timeout: Span,
 }
 
-/// What it says; nothing if it has failed.
+/// A webhook's reply. The default value stands for a failed request.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Answer {
-    /// How the step ends.
     pub outcome: String,
-    /// What it gives.
     pub values: Values,
 }
 
@@ -87,12 +94,12 @@ impl Kind for Http {
         is_outcome(outcome)
     }
 
-    /// One that the flow does not know is no answer.
+    /// An outcome that `then` does not list counts as a failure.
     fn instead_of(outcome: &str) -> Option<&'static str> {
         (outcome != "done").then_some("failed")
     }
 
-    /// A server can be quick.
+    /// A server can reply instantly.
     fn is_at_once(_: &str) -> bool {
         true
     }

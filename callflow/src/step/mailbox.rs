@@ -1,4 +1,4 @@
-//! `mailbox`: callers hear the messages that were left for them.
+//! The `mailbox` step: voicemail retrieval, like Asterisk's VoiceMailMain.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,31 +9,38 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Plays the messages in the caller's own voicemail, new ones first: 1 repeats, 2 goes on, 3 deletes, `*` leaves. Who has none here, such as
-/// anybody outside, is told so.
+/// Plays the voicemail of the calling extension, new messages first. The caller presses 1 to repeat a message, 2 or `#`
+/// for the next one, 3 to delete it, and `*` to leave. Without a key, the next message follows after 8 seconds. A PSTN
+/// caller has no mailbox, and hears that there are no messages. The step has no settings.
+///
+/// Outcome:
+///
+/// - `done`: there are no more messages, or the caller pressed `*`.
+///
+/// Example: `{}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mailbox {}
 
-/// A caller in his mailbox. At another node he begins anew, with what he has not heard.
+/// The replicated state of a `mailbox` step. After a takeover it restarts with the unheard messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub enum Stand {
-    /// The first message is looked for.
+    /// Looking up the first message.
     #[default]
     #[n(1)]
     Opening,
-    /// He hears a message, or chooses what becomes of it.
+    /// Playing a message, or waiting for the caller's choice.
     #[n(2)]
     Listening,
-    /// He hears that one was deleted.
+    /// Confirming a deletion.
     #[n(3)]
     Deleted,
-    /// He hears that there are no more.
+    /// Announcing that there are no more messages.
     #[n(4)]
     Leaving,
 }
 
-/// So long he may think about a message.
+/// How long to wait for a key after a message.
 const CHOICE: Span = Span::seconds(8);
 
 impl Kind for Mailbox {

@@ -1,4 +1,4 @@
-//! `menu`: a prompt, and a choice by digits.
+//! The `menu` step: an IVR menu (auto attendant) with DTMF choices.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -10,28 +10,41 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Plays a prompt and takes a choice. Each outcome of digits in `then` is one.
+/// Plays a prompt and waits for a DTMF choice (IVR menu). The choices are the keys in `then` that consist of digits,
+/// `*` and `#`; at least one is required. The step ends as soon as the input matches a choice and cannot start a longer
+/// one. Otherwise it waits 3 seconds for the next digit, or for `#`. After invalid input or none, it replays the
+/// prompt.
+///
+/// Outcomes:
+///
+/// - a choice, such as `1` or `89`: the caller entered it.
+/// - `timeout`: the caller entered nothing on the last try.
+/// - `invalid`: the input on the last try was not a choice.
+///
+/// Example: `{"prompt": "welcome", "timeout": "5s", "tries": 3}`.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Menu {
-    /// What is heard.
+    /// Prompt. The name of a shipped or uploaded prompt that announces the choices. The first digit interrupts it.
+    /// Required. Example: `"welcome"`.
     #[n(1)]
     #[schema(value_type = String)]
     pub prompt: Prompt,
-    /// The most digits of a choice; left out, as many as the longest has.
+    /// Maximum digits. Validation rejects a menu with a longer choice. If omitted, it is the length of the longest
+    /// choice. Example: `2`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub digits: Option<u32>,
-    /// How long the caller may think after the prompt.
+    /// Timeout. How long to wait for the first digit after the prompt, from 1s to 60s. Example: `"5s"`.
     #[n(3)]
     #[schema(value_type = String)]
     pub timeout: Span,
-    /// How often the prompt is heard at most.
+    /// Tries. How many tries the caller gets, from 1 to 10. Example: `3`.
     #[n(4)]
     pub tries: u32,
 }
 
-/// So long the next digit is waited for, where a longer choice begins with those that were pressed.
+/// The inter-digit timeout, while the input is a prefix of a longer choice.
 const NEXT_DIGIT: Span = Span::seconds(3);
 
 impl Default for Menu {
@@ -71,7 +84,7 @@ impl Kind for Menu {
                 stand.take();
                 vec![Wish::Play(vec![self.prompt.clone()])]
             }
-            // Who has begun to press has been given his time.
+            // A digit has already set the timer.
             Event::Played if !stand.typed().is_empty() => Vec::new(),
             Event::Played => vec![Wish::Wake(self.timeout)],
             Event::Digit(digit) => {
@@ -89,7 +102,7 @@ impl Kind for Menu {
 }
 
 impl Menu {
-    /// It acts as soon as no longer choice can follow.
+    /// Evaluates the input as soon as it cannot be the prefix of a longer choice.
     fn pressed(&self, stand: &mut Typing, digit: char, then: &Then) -> Vec<Wish> {
         if digit == '#' && !stand.typed().is_empty() && !begins(then, &format!("{}#", stand.typed())) {
             return self.chosen(stand, then);
@@ -133,7 +146,7 @@ mod tests {
         Menu { prompt: Prompt::Own("choose".into()), tries: 2, ..Menu::default() }
     }
 
-    /// What the menu says to these events, the last of them.
+    /// The actions for the last of these events.
     fn last(outcomes: &[&str], events: &[Event]) -> Vec<Wish> {
         let (menu, then, mut stand) = (menu(), then(outcomes), Typing::default());
         events.iter().map(|event| menu.take(&mut stand, event.clone(), &then)).last().unwrap()

@@ -1,4 +1,4 @@
-//! `play`: a prompt.
+//! The `play` step: plays an announcement.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,11 +8,17 @@ use super::{Event, Kind, Named, Wish};
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Plays a prompt to its end.
+/// Plays a prompt to its end. DTMF does not interrupt it.
+///
+/// Outcome:
+///
+/// - `done`: the prompt has finished.
+///
+/// Example: `{"prompt": "call-recorded"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Play {
-    /// What is heard.
+    /// Prompt. The name of a shipped or uploaded prompt. Required. Example: `"call-recorded"`.
     #[n(1)]
     #[schema(value_type = String)]
     pub prompt: Prompt,

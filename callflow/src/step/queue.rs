@@ -1,4 +1,4 @@
-//! `queue`: the caller waits until somebody has time for him.
+//! The `queue` step: the caller waits in a queue (ACD) for an agent, with position announcements and callbacks.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -10,29 +10,42 @@ use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech;
 
-/// Puts the caller into the queue of this name. Whoever waits there longest is served first, whatever flow he came by. A key that `then` names
-/// takes him out. `{"name": "support", "skill": "german", "level": 3}` wants an agent of whom the queue says that he has it so well.
+/// The settings of the `queue` step. `Written` is their JSON form, and has the reference text.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize)]
 #[serde(from = "Written", into = "Written")]
 pub struct Wait {
-    /// Which.
     #[n(1)]
     pub queue: String,
-    /// What an agent has to know; empty: nothing more than others.
+    /// The skill that the agent must have, or empty for any agent.
     #[n(2)]
     pub skill: String,
-    /// How well, at least.
+    /// The minimum level of that skill.
     #[n(3)]
     pub level: u32,
 }
 
+/// Puts the caller in a queue (ACD). The value is the queue's name, or an object that also requires a skill of the
+/// agent (skills-based routing). Callers are served in order of arrival, whichever call flow they came from. The call
+/// flow ends when an agent answers.
+///
+/// Outcomes:
+///
+/// - `timeout`: the caller has waited for the queue's `longest_wait`.
+/// - `full`: the queue already has its maximum number of waiting callers.
+/// - `called_back`: the caller pressed 1 to request a callback, in a queue that offers them.
+/// - a key (`0` to `9`, `*` or `#`) that `then` lists: the caller pressed it while no agent was ringing.
+///
+/// Example: `{"name": "support", "skill": "german", "level": 3}`.
 #[derive(Serialize, Deserialize, ToSchema)]
-#[serde(untagged, expecting = "a queue's name, or {name: support, skill: german, level: 3}")]
+#[serde(untagged, expecting = "a queue name, or an object such as {name: support, skill: german, level: 3}")]
 enum Written {
     Name(String),
     Skilled {
+        /// Queue. The name of the queue. Example: `"support"`.
         name: String,
+        /// Skill. A skill that the agent must have in this queue. Example: `"german"`.
         skill: String,
+        /// Skill level. The agent's minimum level in that skill; 0 if omitted. Example: `3`.
         #[serde(default)]
         level: u32,
     },
@@ -62,78 +75,77 @@ impl PartialSchema for Wait {
 impl ToSchema for Wait {}
 
 impl Wait {
-    /// For whoever has time first.
+    /// Waits for any agent, without a required skill.
     pub fn in_queue(queue: &str) -> Wait {
         Wait { queue: queue.to_owned(), ..Wait::default() }
     }
 }
 
-/// How a caller stands in his queue.
+/// A caller's current status in a queue, with the queue's settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Standing {
-    /// What he hears.
+    /// Music on hold.
     pub music: Prompt,
-    /// So often he is told his place.
+    /// The interval between position announcements.
     pub announce: Option<Span>,
-    /// The next one has 1.
+    /// Starts at 1.
     pub place: u32,
-    /// So long he will wait, as it seems; `None`: less than one, or nobody knows.
+    /// The estimated wait. `None` if it is unknown or under a minute.
     pub minutes: Option<u32>,
-    /// He can hang up and be called when it is his turn.
+    /// The caller may request a callback.
     pub calls_back: bool,
-    /// What he has not been told yet, perhaps.
+    /// The latest update, in case the step has missed it.
     pub turn: Option<Turn>,
 }
 
-/// What becomes of a caller in a queue.
+/// A queue's decision about a waiting caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Turn {
-    /// Somebody has time for him.
+    /// The caller is offered to agents.
     Offered {
-        /// So many offers came to nothing before.
+        /// The number of earlier unanswered offers, which identifies this offer.
         number: u32,
-        /// Extensions; the first that answers has him.
+        /// The agents' extensions. The first to answer gets the call.
         to: Vec<String>,
-        /// For how long they ring.
+        /// The ring timeout.
         ring: Span,
     },
-    /// He waits no longer: `timeout` or `full`.
+    /// The wait has ended, with the outcome `timeout` or `full`.
     Over(String),
 }
 
-/// What the log keeps of a caller in a queue. By this he is in it: his place is kept beside his call.
+/// The replicated state of a `queue` step. Committing it puts the caller in the queue, and the position is stored with
+/// the call.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Stand {
-    /// Which.
     #[n(1)]
     pub queue: String,
-    /// So many offers came to nothing.
     #[n(2)]
     pub in_vain: u32,
     #[n(3)]
     rings: bool,
     #[n(4)]
     hears: Hears,
-    /// What who takes him has to know, and how well.
+    /// The skill that the agent must have.
     #[n(5)]
     pub skill: String,
-    /// See [`Stand::skill`].
+    /// The minimum level of that skill.
     #[n(6)]
     pub level: u32,
     #[n(7)]
     may_hang_up: bool,
-    /// He hangs up, and is called when it is his turn.
+    /// The caller hangs up and keeps the position for a callback.
     #[n(8)]
     pub is_called_back: bool,
 }
 
 impl Stand {
-    /// Of a caller in this queue, after so many offers that came to nothing.
+    /// The state of a caller in this queue after a number of unanswered offers.
     pub fn after(queue: &str, in_vain: u32) -> Stand {
         Stand { queue: queue.to_owned(), in_vain, ..Stand::default() }
     }
 
-    /// Of one who hangs up now, and keeps his place.
+    /// The state of a caller who has requested a callback.
     pub fn called_back(queue: &str) -> Stand {
         Stand { queue: queue.to_owned(), is_called_back: true, ..Stand::default() }
     }
@@ -150,9 +162,10 @@ enum Hears {
     Music,
 }
 
-/// So often who is told nothing looks how he stands: a word that was lost with its node is made good.
+/// How often the status is polled in a queue without announcements. Polling recovers an update that was lost in a node
+/// failure.
 const LOOK: Span = Span::seconds(30);
-/// Who presses it where the queue calls back keeps his place without waiting.
+/// Requests a callback, if the queue offers them.
 const CALL_ME: char = '1';
 const CALLED_BACK: &str = "called_back";
 
@@ -212,7 +225,7 @@ impl Kind for Wait {
             Event::Unanswered(_) => {
                 (stand.rings, stand.in_vain) = (false, stand.in_vain.saturating_add(1));
                 if stand.may_hang_up {
-                    // It was cut short, perhaps.
+                    // The agent's ringing may have cut off the callback offer, so repeat it.
                     stand.hears = Hears::Nothing;
                 }
                 vec![Wish::Note]
@@ -221,7 +234,7 @@ impl Kind for Wait {
                 stand.is_called_back = true;
                 vec![Wish::Play(vec![Prompt::of_product("call-back-noted")]), Wish::Note]
             }
-            // Somebody is on his way to him otherwise.
+            // Exit keys are ignored while an agent is ringing.
             Event::Digit(key) if !stand.rings && then.contains_key(&key.to_string()) => {
                 vec![Wish::End(key.to_string())]
             }
@@ -234,13 +247,13 @@ fn is_key(outcome: &str) -> bool {
     matches!(outcome.as_bytes(), [b'0'..=b'9' | b'*' | b'#'])
 }
 
-/// He may hear of it twice.
+/// Ignores a duplicate or stale offer.
 fn turned(stand: &mut Stand, turn: Turn) -> Vec<Wish> {
     match turn {
         Turn::Offered { number, to, ring } if number == stand.in_vain && !stand.rings => {
             stand.rings = true;
             let dial = Wish::Dial { to, ring: Some(ring), is_asked: false, is_heard: false };
-            // No key leads out now: music instead of what says so.
+            // Keys are ignored while an agent rings, so replace the announcement with music.
             let look = (stand.hears == Hears::Place).then(|| Wish::Queue(stand.queue.clone()));
             look.into_iter().chain([dial]).collect()
         }
@@ -279,11 +292,11 @@ mod tests {
         assert_eq!(take(Began), look);
         assert_eq!(take(standing(2, None, None)), [music(), Wish::Wake(LOOK)]);
         assert_eq!(take(Woke), look);
-        assert_eq!(take(standing(1, None, None)), [Wish::Wake(LOOK)], "the music goes on");
+        assert_eq!(take(standing(1, None, None)), [Wish::Wake(LOOK)], "the music continues");
         assert_eq!(take(Event::Turn(offered(0))), [dial()]);
-        assert_eq!(take(Event::Turn(offered(0))), [], "it is the same one");
+        assert_eq!(take(Event::Turn(offered(0))), [], "a duplicate offer");
         assert_eq!(take(Unanswered("no_answer")), [Wish::Note]);
-        assert_eq!(take(Event::Turn(offered(0))), [], "it is an old one");
+        assert_eq!(take(Event::Turn(offered(0))), [], "a stale offer");
         assert_eq!(take(Event::Turn(offered(1))), [dial()]);
         assert_eq!(take(Unanswered("busy")), [Wish::Note]);
         assert_eq!(take(Event::Turn(Turn::Over("timeout".into()))), [Wish::End("timeout".into())]);
@@ -316,7 +329,7 @@ mod tests {
         assert_eq!(take(Played), [Wish::Queue("support".into())]);
         assert_eq!(take(Event::Standing(standing)), [self::music(), Wish::Wake(LOOK)]);
         assert_eq!(take(Digit('1')), [say("call-back-noted"), Wish::Note]);
-        assert_eq!(take(Event::Turn(offered(0))), [], "he is leaving");
+        assert_eq!(take(Event::Turn(offered(0))), [], "the caller is leaving");
         assert_eq!(take(Played), [Wish::End("called_back".into())]);
         assert!(stand.is_called_back);
     }

@@ -1,4 +1,4 @@
-//! `room`: the caller takes part in a conference.
+//! The `room` step: joins a conference, with PIN entry, name recording and DTMF controls.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -10,84 +10,91 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Brings the caller into the room of this name, once he has typed its PIN, if it has one. There `*6` mutes him, and lets him be heard again;
-/// for a moderator `*5` locks the room and opens it, and `*8` mutes all others.
+/// Joins the conference with this name, after asking for its PIN if it has one. In the conference, `*6` mutes or
+/// unmutes the participant. A moderator can also lock or unlock the conference with `*5`, and mute the other
+/// participants with `*8`.
+///
+/// Outcomes:
+///
+/// - `full`: the conference has its maximum number of participants.
+/// - `locked`: a moderator has locked the conference, or it is in PIN lockout.
+/// - `refused`: the caller gave a wrong PIN or none three times.
+/// - `over`: the conference is a paging group, and the page has ended.
+///
+/// If `full` or `locked` has no next step, the caller hears an announcement before the call ends.
+///
+/// Example: `"board"`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Meet(#[n(1)] pub String);
 
-/// Whether somebody may come in.
+/// The decision on a caller's request to join a conference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Door {
-    /// He may.
     Open {
-        /// He leads the conference.
+        /// The caller is a moderator.
         moderates: bool,
-        /// Nobody else is there.
+        /// The conference has no other participant.
         is_first: bool,
-        /// He is not heard.
         is_muted: bool,
-        /// All hear when somebody comes and goes.
+        /// The conference plays join and leave tones.
         chimes: bool,
-        /// Who comes in says his name first, and all hear it.
+        /// The caller records a name first, which is announced to the participants.
         names: bool,
     },
-    /// It was over before he came.
+    /// The page ended before the caller joined.
     Over,
-    /// He is to say a PIN first.
+    /// The digits so far are not a valid PIN.
     Asks {
-        /// What he has typed is none.
+        /// The input is complete and wrong, rather than incomplete.
         is_wrong: bool,
     },
-    /// As many are there as may be.
     Full,
-    /// A moderator has locked it.
     Locked,
 }
 
-/// What somebody does in a room.
+/// A participant's DTMF command in a conference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RoomOrder {
-    /// He mutes himself, or is heard again.
+    /// Mutes or unmutes the participant.
     Mute,
-    /// Nobody else is let in, or people are again.
+    /// Locks or unlocks the conference.
     Lock,
-    /// All others are muted.
     MuteOthers,
 }
 
-/// What has become of somebody in a room, or of the room by his doing.
+/// A change that concerns a participant, or the result of the participant's command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RoomNews {
-    /// Whether he is muted.
+    /// Whether the participant is muted.
     Muted(bool),
-    /// Whether it is locked.
+    /// Whether the conference is locked.
     Locked(bool),
-    /// He found no place: others were quicker.
+    /// Other callers filled the conference before this join was committed.
     Full,
-    /// Whom he came to hear has gone.
+    /// The caller who paged has left.
     Over,
 }
 
-/// What the log keeps of a caller at a room. By this he is in it.
+/// The replicated state of a `room` step. Committing it makes the caller a participant.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Stand {
-    /// Which; empty: he is not in yet.
+    /// The conference's name, or empty until the caller has joined.
     #[n(1)]
     pub room: String,
-    /// He leads the conference there.
+    /// The caller is a moderator.
     #[n(2)]
     pub moderates: bool,
     #[n(3)]
     typing: Typing,
-    /// What he hears is the last thing.
+    /// The outcome with which the step ends after the current announcement.
     #[n(4)]
     leaves: Option<String>,
     #[n(5)]
     naming: Naming,
 }
 
-/// How far somebody is with his name.
+/// The progress of recording the participant's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 enum Naming {
     #[default]
@@ -101,13 +108,12 @@ enum Naming {
     Said,
 }
 
-/// So often he may type a PIN.
 const TRIES: u32 = 3;
-/// So long he may think about it, and between two digits.
+/// How long to wait after the PIN prompt and between digits.
 const TIMEOUT: Span = Span::seconds(8);
-/// The longest name.
+/// The longest recording of a participant's name.
 const NAME: Span = Span::seconds(3);
-/// Its end is heard a little later than it was said.
+/// Waits for the end of the recorded name, which arrives slightly late.
 const SETTLES: Span = Span(300);
 
 impl Kind for Meet {
@@ -200,7 +206,7 @@ impl Kind for Meet {
 }
 
 impl Stand {
-    /// Of a caller who is in this room.
+    /// The state of a participant in this conference.
     pub fn within(room: &str, moderates: bool) -> Stand {
         Stand { room: room.to_owned(), moderates, ..Stand::default() }
     }
@@ -209,7 +215,7 @@ impl Stand {
         !self.room.is_empty()
     }
 
-    /// He hears why he can't come in, unless his flow has something else for him.
+    /// Ends the step. If the outcome has no next step, first plays the reason.
     fn leave(&mut self, outcome: &str, prompt: &str, then: &Then) -> Vec<Wish> {
         if then.contains_key(outcome) {
             return vec![Wish::End(outcome.to_owned())];
@@ -218,7 +224,7 @@ impl Stand {
         vec![Wish::Play(vec![Prompt::of_product(prompt)])]
     }
 
-    /// A star, and then what he wants.
+    /// Handles DTMF in the conference: a command is `*` and a digit.
     fn pressed(&mut self, key: char) -> Vec<Wish> {
         let is_code = self.typing.take() == "*";
         let order = match key {

@@ -1,4 +1,4 @@
-//! `say`: recordings, and values between them.
+//! The `say` step: speaks prompts and variables, like Asterisk's SayNumber and SayDigits.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,12 +8,22 @@ use super::{Event, Kind, Named, Wish};
 use crate::graph::Then;
 use crate::speech::Text;
 
-/// Says a text to its end.
+/// Speaks a sequence of prompts and variables, such as a number from a webhook. It uses recorded prompts, not
+/// text-to-speech.
+///
+/// Outcomes:
+///
+/// - `done`: the text has been spoken.
+/// - `failed`: a variable in the text is unset. Nothing is played.
+///
+/// Example: `{"text": "the-answer-is {mark:number}"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Say {
-    /// Names of recordings, and values in braces: `the-answer-is {mark:number}`. A value is spoken as `characters` (which may be left
-    /// out), `number`, `date`, `time` or `amount`.
+    /// Text. Up to 50 prompt names and variables, separated by spaces. A variable is written `{name}` or
+    /// `{name:format}`. The formats are `characters` (the default), `number`, `date` (`2026-12-21`), `time` (`14:05`)
+    /// and `amount` (`12.50 GBP`). A value that does not match its format is spelled. Required.
+    /// Example: `"the-answer-is {mark:number}"`.
     #[n(1)]
     #[schema(value_type = String)]
     pub text: Text,
@@ -24,7 +34,7 @@ impl Kind for Say {
 
     const OUTCOMES: &'static str = "done, failed";
 
-    /// `failed`: one of its values is missing.
+    /// `failed` means that a variable is unset, so nothing is played.
     fn is_at_once(outcome: &str) -> bool {
         outcome == "failed"
     }

@@ -1,4 +1,4 @@
-//! `schedule`: what follows depends on the hour.
+//! The `schedule` step: time-of-day routing by opening hours and holidays (time conditions).
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,39 +14,50 @@ use utoipa::ToSchema;
 use super::{Event, Kind, Wish};
 use crate::graph::Then;
 
-/// Tells open hours from others, by the clock where the tenant is.
+/// Opening hours and holidays in the tenant's time zone. As a call-flow step, it routes the call by the current time.
+///
+/// Outcomes:
+///
+/// - `open`: the time is within the opening hours.
+/// - `holiday`: today is a holiday. Without a next step, it uses that of `closed`.
+/// - `closed`: any other time.
+///
+/// Example: `{"open": ["Mon-Fri 09:00-17:30", "Sat 10:00-13:00"], "holidays": ["12-25"]}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Schedule {
-    /// Such as `Mon-Fri 09:00-17:30`, `Sat 10:00-13:00`, or `Fri 20:00-02:00`, which ends on Saturday.
+    /// Opening hours. 1 to 100 entries, each a weekday or a range of weekdays, and a time range whose end is exclusive.
+    /// A range can pass midnight: `Fri 20:00-02:00` ends on Saturday.
+    /// Example: `["Mon-Fri 09:00-17:30", "Sat 10:00-13:00"]`.
     #[n(1)]
     #[schema(value_type = Vec<String>)]
     pub open: Vec<Opening>,
-    /// Days on which nothing opens: `2026-12-25`, or `12-25` for every year.
+    /// Holidays. Up to 100 days on which no opening hours start: a date, or a month and day for every year.
+    /// Example: `["2027-03-26", "12-25"]`.
     #[n(2)]
     #[schema(value_type = Vec<String>)]
     pub holidays: Vec<Holiday>,
 }
 
-/// The same hours on some days of the week. It ends on the next day if it ends before it begins.
+/// A time range on a range of weekdays. If `to` is before `from`, the range ends on the next day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Opening {
-    /// The first of its days; Monday is 0.
+    /// The first weekday. Monday is 0.
     #[n(1)]
     first: u32,
-    /// The last.
+    /// The last weekday, inclusive.
     #[n(2)]
     last: u32,
-    /// In minutes of the day.
+    /// Minutes since midnight.
     #[n(3)]
     from: u32,
-    /// The first minute after it.
+    /// Minutes since midnight, exclusive.
     #[n(4)]
     to: u32,
 }
 
-/// A day of one year, or of every year.
+/// A date, or a month and day that recur every year.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Holiday {
@@ -61,7 +72,7 @@ pub struct Holiday {
 const DAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 const DAY: u32 = 24 * 60;
 
-/// Of each list at most.
+/// The most entries in `open`, and in `holidays`.
 const LINES_MAX: usize = 100;
 
 impl Kind for Schedule {
@@ -95,12 +106,13 @@ impl Kind for Schedule {
 }
 
 impl Schedule {
-    /// Whether it is open by the clock on a wall.
+    /// Whether a local time is within the opening hours.
     pub fn is_open_at(&self, now: DateTime) -> bool {
         self.at(now) == "open"
     }
 
-    /// When it opens or closes after `from` and before `until`, and which of both. Clocks that are changed count.
+    /// The instants strictly between `from` and `until` at which the schedule opens (true) or closes (false). Takes DST
+    /// changes into account.
     pub fn turns(&self, zone: &TimeZone, from: Timestamp, until: Timestamp) -> Vec<(Timestamp, bool)> {
         let minutes = self.open.iter().flat_map(|opening| [opening.from % DAY, opening.to % DAY]).chain([0]);
         let minutes: BTreeSet<u32> = minutes.collect();
@@ -111,7 +123,7 @@ impl Schedule {
             for minute in &minutes {
                 let time = i8::try_from(minute / 60).ok().zip(i8::try_from(minute % 60).ok());
                 let Some((hour, minute)) = time else { continue };
-                // An hour that is there twice has each of its minutes twice.
+                // When DST ends, a local time can occur twice.
                 let twice = zone.to_ambiguous_timestamp(day.at(hour, minute, 0, 0));
                 moments.extend([twice.earlier(), twice.later()].into_iter().flatten());
             }
@@ -129,7 +141,7 @@ impl Schedule {
 
     fn at(&self, now: DateTime) -> &'static str {
         let (today, minute) = (now.date(), minute_of(now));
-        // What opened yesterday may go on.
+        // Yesterday's hours can extend past midnight.
         let opened = [(Some(today), minute), (today.yesterday().ok(), minute + DAY)];
         let mut opened = opened.into_iter().filter_map(|(day, minute)| Some((day?, minute)));
         if opened.any(|(day, minute)| self.is_open(day, minute)) {
@@ -141,7 +153,7 @@ impl Schedule {
         }
     }
 
-    /// Whether that minute, counted from the beginning of the day, belongs to something that opened on it.
+    /// Whether hours that start on `day` include `minute`, counted from that day's midnight.
     fn is_open(&self, day: Date, minute: u32) -> bool {
         !self.is_holiday(day) && self.open.iter().any(|opening| opening.has(weekday(day), minute))
     }
@@ -180,7 +192,7 @@ impl Opening {
     }
 }
 
-/// In minutes; `24:00` is the end of the day.
+/// Parses `HH:MM` into minutes since midnight. `24:00` is the end of the day.
 fn time_of_day(text: &str) -> Option<u32> {
     let (hour, minute) = text.split_once(':')?;
     let number = |text: &str| {
@@ -195,7 +207,7 @@ impl TryFrom<String> for Opening {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let why = || format!("{text:?} is no hours such as \"Mon-Fri 09:00-17:30\" or \"Sat 10:00-13:00\"");
+        let why = || format!("{text:?} is not a time range such as \"Mon-Fri 09:00-17:30\" or \"Sat 10:00-13:00\"");
         Opening::parse(&text).ok_or_else(why)
     }
 }
@@ -234,13 +246,13 @@ impl TryFrom<String> for Holiday {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        // Any leap year has every day there is.
+        // Validate a yearly date in a leap year, so that 02-29 is accepted.
         let (is_yearly, whole) =
             if text.len() == "12-25".len() { (true, format!("2024-{text}")) } else { (false, text.clone()) };
         let is_written_so = whole.len() == "2026-12-25".len();
         let day = whole.parse::<Date>().ok().filter(|_| is_written_so);
         let day =
-            day.ok_or_else(|| format!("{text:?} is no day such as 2026-12-25, or 12-25 for every year"))?;
+            day.ok_or_else(|| format!("{text:?} is not a date such as 2026-12-25, or 12-25 for every year"))?;
         let (year, month, day) = day_of(day);
         Ok(Holiday { year: (!is_yearly).then_some(year), month, day })
     }
@@ -273,7 +285,7 @@ mod tests {
 
     #[test]
     fn the_first_minute_is_open_and_the_last_is_not() {
-        // A Monday is 2026-12-21.
+        // 2026-12-21 is a Monday.
         let office = schedule(&["Mon-Fri 09:00-17:30", "Sat 10:00-13:00"], &[]);
         for (now, outcome) in [
             ("2026-12-21T08:59:59", "closed"),
@@ -334,7 +346,7 @@ mod tests {
             turns(&office, "2026-12-24T10:00:00Z", "2026-12-28T10:00:00Z"),
             ["2026-12-24T17:00:00Z false", "2026-12-28T07:00:00Z true"]
         );
-        // On this night 02:30 comes twice, and so does the hour before it.
+        // DST ends on this night, so 02:00 to 03:00 occurs twice.
         let night = schedule(&["Sun 02:30-05:00"], &[]);
         assert_eq!(
             turns(&night, "2026-10-24T22:00:00Z", "2026-10-25T12:00:00Z"),

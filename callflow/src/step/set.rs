@@ -1,4 +1,4 @@
-//! `set`: the caller changes at his phone how calls reach him.
+//! The `set` step: changes a setting of the caller's extension, such as DND or call forwarding. Feature codes use it.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,72 +9,95 @@ use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech;
 
-/// What the caller changes for his own extension.
+/// Changes a setting of the calling extension, as a feature code does, and plays a confirmation. The value is one of:
+///
+/// - `pause`: pauses or resumes the agent in all queues.
+/// - `log_in`: logs the agent out of or into all queues.
+/// - `do_not_disturb`: toggles do not disturb (DND).
+/// - `anonymous`: toggles anonymous call rejection.
+/// - `call_waiting`: toggles call waiting.
+/// - `{"forward": {"when": "busy", "to": "102"}}`: sets call forwarding. An empty `to` cancels it.
+/// - `{"wake_up": "07:30"}`: schedules one wake-up call. An empty time cancels it.
+/// - `{"refuse": "+442079460000"}`: blocks or unblocks a caller.
+/// - `{"speed_dial": {"key": "1", "to": "102"}}`: sets a speed dial. An empty `to` deletes it.
+///
+/// Outcomes:
+///
+/// - `done`: the setting has changed, and the confirmation has been played.
+/// - `failed`: the caller is not an extension or may not make this change, or the change could not be saved.
+///
+/// Example: `"do_not_disturb"`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Setting {
-    /// He pauses, or goes on, for the queues that he serves.
+    /// Pauses or resumes the agent in all queues.
     #[default]
     #[n(1)]
     Pause,
-    /// He goes home, or is back, for these.
+    /// Logs the agent out of or into all queues.
     #[n(2)]
     LogIn,
-    /// Nobody rings him, or they may again.
+    /// Toggles do not disturb (DND).
     #[n(3)]
     DoNotDisturb,
-    /// His calls go elsewhere.
+    /// Sets or cancels call forwarding.
     #[n(4)]
     Forward {
-        /// Which.
+        /// Condition. The kind of call forwarding to change.
         #[n(1)]
         when: Forwarded,
-        /// To this number, or his own `voicemail`; empty: no longer.
+        /// Destination. A number, or `voicemail` for the extension's own mailbox. An empty string cancels the
+        /// forwarding. Example: `"102"`.
         #[n(2)]
         to: String,
     },
-    /// Whoever shows no number does not reach him, or does again.
+    /// Toggles anonymous call rejection.
     #[n(5)]
     Anonymous,
-    /// A second caller finds him busy, or rings again.
+    /// Toggles call waiting.
     #[n(6)]
     CallWaiting,
-    /// He is called at this time of the day, `07:30`, once; empty: not any more.
+    /// Schedules one wake-up call for a time such as `07:30`. An empty string cancels it.
     #[n(7)]
     WakeUp(#[n(1)] String),
-    /// He is this extension, and sits at the phone by which he calls; empty: he has left it.
+    /// Hot desking: logs this extension in at the calling phone. An empty string logs it out.
     #[n(8)]
     #[serde(skip)]
     Sit(#[n(1)] String),
-    /// This number does not reach him, or does again.
+    /// Blocks or unblocks calls from this number.
     #[n(9)]
     Refuse(#[n(1)] String),
-    /// One of his speed dials.
+    /// Sets or deletes a speed dial.
     #[n(10)]
     SpeedDial {
-        /// Its one or two digits.
+        /// Speed dial key. One or two digits. Example: `"1"`.
         #[n(1)]
         key: String,
-        /// The number; empty: none any more.
+        /// Number. The number that the key dials. An empty string deletes the speed dial. Example: `"+442079460000"`.
         #[n(2)]
         to: String,
     },
 }
 
-/// Which calls go elsewhere.
+/// The condition for call forwarding:
+///
+/// - `always`: all calls (unconditional).
+/// - `busy`: calls that find the extension busy.
+/// - `no_answer`: calls that the extension does not answer.
+/// - `unreachable`: calls while none of the extension's phones can be reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Forwarded {
-    /// All.
+    /// Call forwarding unconditional (CFU).
     #[n(1)]
     Always,
-    /// Those that find him busy.
+    /// Call forwarding on busy (CFB).
     #[n(2)]
     Busy,
-    /// Those that he does not answer.
+    /// Call forwarding on no answer (CFNA).
     #[n(3)]
     NoAnswer,
-    /// Those that come while he has no phone.
+    /// Call forwarding when no phone can be reached.
     #[n(4)]
     Unreachable,
 }

@@ -1,4 +1,4 @@
-//! `supervise`: the caller hears a colleague's call.
+//! The `supervise` step: monitor, whisper and barge, like Asterisk's ChanSpy.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,44 +8,50 @@ use super::{Event, Kind, Wish};
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Lets a supervisor hear the call of this extension. 1: he listens; 2: the extension alone hears him; 3: both do; 4: he takes its place.
+/// Lets a supervisor monitor the current call of the extension with this number. The supervisor starts by listening,
+/// and switches modes by DTMF: 1 to monitor, 2 to whisper to the extension, 3 to barge in and speak to both parties,
+/// and 4 to take over the call from the extension.
+///
+/// Outcome:
+///
+/// - `done`: the monitored call has ended, or there is no call that the caller may monitor.
+///
+/// Example: `"101"`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Supervise(#[n(1)] pub String);
 
-/// How a supervisor takes part in a call; who does more comes later.
+/// How a supervisor takes part in a call, ordered from least to most intrusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record)]
 pub enum Joins {
-    /// Nobody hears him.
+    /// Neither party hears the supervisor.
     #[default]
     #[n(1)]
     Listens,
-    /// The one whom he supervises does.
+    /// Only the agent hears the supervisor.
     #[n(2)]
     Whispers,
-    /// Both do.
+    /// Both parties hear the supervisor.
     #[n(3)]
     Speaks,
 }
 
-/// A call that can be heard.
+/// The call that a supervisor monitors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Observed {
-    /// Its id.
     #[n(1)]
     pub call: u128,
-    /// The leg of whom it is heard for.
+    /// The monitored agent's leg.
     #[n(2)]
     pub leg: u128,
 }
 
-/// What the log keeps of a supervisor. By this the call that he hears knows of him.
+/// The replicated state of a `supervise` step. The monitored call learns of the supervisor through it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Stand {
-    /// What he hears, once that is found.
+    /// `None` until the call has been found.
     #[n(1)]
     pub observed: Option<Observed>,
-    /// How he takes part.
     #[n(2)]
     pub joins: Joins,
 }
@@ -97,7 +103,7 @@ mod tests {
         let (then, mut stand) = (Then::new(), Stand::default());
         let mut take = |event| Supervise("101".into()).take(&mut stand, event, &then);
         assert_eq!(take(Event::Began), [Wish::Observe("101".into())]);
-        assert_eq!(take(Event::Digit('3')), [], "there is nothing yet");
+        assert_eq!(take(Event::Digit('3')), [], "no call is monitored yet");
         let join = |joins| [Wish::Join { call: 7, joins }, Wish::Note];
         assert_eq!(take(Event::Observed(Some(Observed { call: 7, leg: 8 }))), join(Joins::Listens));
         assert_eq!(take(Event::Digit('2')), join(Joins::Whispers));

@@ -1,4 +1,4 @@
-//! `transfer`: the caller is led on to a number.
+//! The `transfer` step: a blind transfer to an extension, another call flow or the PSTN.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -7,11 +7,24 @@ use utoipa::ToSchema;
 use super::{Dial, Event, Kind, Wish};
 use crate::graph::Then;
 
-/// Leads the caller on to whatever this number reaches: an extension, another flow, or somebody outside.
+/// Transfers the caller to a number: an extension, the number of another call flow, or a PSTN number. The call flow
+/// ends when the transfer succeeds.
+///
+/// Outcomes:
+///
+/// - `no_answer`: the destination did not answer within 60 seconds.
+/// - `busy`: the destination was busy.
+/// - `declined`: the destination rejected the call.
+/// - `unreachable`: the destination could not be reached.
+///
+/// An outcome without a next step uses that of `no_answer`.
+///
+/// Example: `{"to": "+442079460000"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Transfer {
-    /// As an extension would dial it.
+    /// Destination. The number as an extension would dial it: up to 20 digits or `*`, optionally after a `+`. Required.
+    /// Example: `"+442079460000"`.
     #[n(1)]
     pub to: String,
 }
@@ -44,7 +57,7 @@ impl Kind for Transfer {
     }
 }
 
-/// Whether somebody can dial this.
+/// Whether `text` is a dialable number.
 pub(super) fn is_number(text: &str) -> bool {
     let digits = text.strip_prefix('+').unwrap_or(text);
     (1..=20).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit() || b == b'*')

@@ -1,4 +1,4 @@
-//! `voicemail`: a greeting, and what the caller says after the tone is kept for an extension.
+//! The `voicemail` step: plays a greeting and records a message for an extension.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,34 +9,40 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
-/// Records a message for an extension. Any key ends it; so does hanging up.
+/// Plays a greeting and a beep, and records a voicemail for an extension. The recording ends when the caller presses
+/// any key or hangs up, or at the maximum length.
+///
+/// Outcome:
+///
+/// - `done`: the recording has ended, and the caller has heard that the message is saved or that the mailbox is full.
+///
+/// Example: `{"of": "101", "longest": "2m"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Voicemail {
-    /// Whose voicemail it is.
+    /// Extension. The number of the extension whose mailbox gets the message. Required. Example: `"101"`.
     #[n(1)]
     pub of: String,
-    /// What is heard before the tone. A key skips it.
+    /// Greeting. The name of a shipped or uploaded prompt that plays before the beep. Any key skips it.
+    /// Example: `"leave-a-message"`.
     #[n(2)]
     #[schema(value_type = String)]
     pub greeting: Prompt,
-    /// The longest message.
+    /// Maximum length. The longest message, from 5s to 1h. Example: `"2m"`.
     #[n(3)]
     #[schema(value_type = String)]
     pub longest: Span,
 }
 
-/// A call in a voicemail.
+/// The replicated state of a `voicemail` step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub enum Stand {
-    /// The caller hears the greeting.
     #[default]
     #[n(1)]
     Greeting,
-    /// The caller speaks.
     #[n(2)]
     Recording,
-    /// The message is kept, and the caller hears so.
+    /// Announcing that the message is saved, or that the mailbox is full.
     #[n(3)]
     Thanking,
 }
@@ -79,7 +85,7 @@ impl Kind for Voicemail {
                 *stand = Stand::Recording;
                 vec![Wish::Record(self.of.clone()), Wish::Wake(self.longest), Wish::Note]
             }
-            // At another node: what was said so far is there.
+            // After a takeover, append to the audio that is already stored.
             (Stand::Recording, Event::Began) => {
                 vec![Wish::Record(self.of.clone()), Wish::Wake(self.longest)]
             }

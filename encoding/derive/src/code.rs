@@ -1,4 +1,4 @@
-//! The code that is made. Nothing in it is generic, so that a hundred records compile quickly.
+//! Generates the `Record` impls. The generated code is not generic, so that a hundred records compile quickly.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -7,7 +7,7 @@ use syn::{Field as SynField, Ident, Token};
 
 use crate::numbered::{Field, Numbered, Variant};
 
-/// A struct that is written as its only field.
+/// The impl for a newtype that is encoded as its only field.
 pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>) -> TokenStream {
     let kinds = fields.iter().map(|field| &field.ty);
     let kind = quote!(#(#kinds)*);
@@ -49,7 +49,7 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
     }
 }
 
-/// A struct with numbered fields.
+/// The impl for a struct with numbered fields.
 pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream {
     let (put, take, follow) = (put(fields), take(&name.to_string(), &quote!(Self), fields), follow(fields));
     let (members, variables) = (members(fields), variables(fields));
@@ -89,7 +89,7 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
     }
 }
 
-/// An enum with numbered variants.
+/// The impl for an enum with numbered variants.
 pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStream {
     let of = name.to_string();
     let put = variants.iter().map(|Numbered { number, what, .. }| {
@@ -162,7 +162,7 @@ fn put(fields: &[Numbered<Field>]) -> TokenStream {
     quote!(#(#each)*)
 }
 
-/// Reads the fields of `constructor` from `from`.
+/// The code that decodes the fields of `constructor` from the reader `from`.
 fn take(of: &str, constructor: &TokenStream, fields: &[Numbered<Field>]) -> TokenStream {
     let (members, variables) = (members(fields), variables(fields));
     let numbers: Vec<u32> = fields.iter().map(|field| field.number).collect();

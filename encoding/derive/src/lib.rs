@@ -1,5 +1,6 @@
-//! `#[derive(Record)]`: each field and variant has its number, `#[n(3)]`, and where it is younger than the first rules,
-//! the rules that it begins with, `#[n(3, since = 2)]`. A struct of one field without a number is written as that field.
+//! `#[derive(Record)]`. Each field and variant has a number: `#[n(3)]`. One that was added after the first state
+//! machine version also names the version that introduced it: `#[n(3, since = 2)]`. A newtype whose field has no number
+//! is encoded as that field.
 
 mod code;
 mod numbered;
@@ -7,7 +8,7 @@ mod numbered;
 use proc_macro::TokenStream;
 use syn::{Data, DeriveInput, Error, Fields};
 
-/// See the crate `tandem-encoding`.
+/// Implements `tandem_encoding::Record`.
 #[proc_macro_derive(Record, attributes(n))]
 pub fn record(input: TokenStream) -> TokenStream {
     let input = syn::parse_macro_input!(input as DeriveInput);
@@ -16,7 +17,7 @@ pub fn record(input: TokenStream) -> TokenStream {
 
 fn expand(input: &DeriveInput) -> syn::Result<proc_macro2::TokenStream> {
     if !input.generics.params.is_empty() {
-        return Err(Error::new_spanned(&input.generics, "a record has no parameters"));
+        return Err(Error::new_spanned(&input.generics, "`Record` cannot be derived for a generic type"));
     }
     match &input.data {
         Data::Struct(data) => match &data.fields {
@@ -26,6 +27,6 @@ fn expand(input: &DeriveInput) -> syn::Result<proc_macro2::TokenStream> {
             fields => Ok(code::of_struct(&input.ident, &numbered::fields(fields)?)),
         },
         Data::Enum(data) => Ok(code::of_enum(&input.ident, &numbered::variants(data)?)),
-        Data::Union(_) => Err(Error::new_spanned(&input.ident, "a union is no record")),
+        Data::Union(_) => Err(Error::new_spanned(&input.ident, "`Record` cannot be derived for a union")),
     }
 }

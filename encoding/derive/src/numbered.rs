@@ -1,4 +1,4 @@
-//! What stands behind `#[n(…)]`.
+//! Parses the `#[n(…)]` attributes.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident};
@@ -7,18 +7,17 @@ use syn::{Attribute, DataEnum, Error, Fields, FieldsUnnamed, Ident, LitInt, Toke
 /// A field or variant with its number.
 pub(crate) struct Numbered<T> {
     pub(crate) number: u32,
-    /// The rules that it begins with.
+    /// The state machine version that introduced it.
     pub(crate) since: u16,
     pub(crate) what: T,
 }
 
-/// A field: how a struct's expression and pattern name it, and the variable that holds it.
+/// A field: its name or index in struct expressions and patterns, and the variable that it is bound to.
 pub(crate) struct Field {
     pub(crate) member: TokenStream,
     pub(crate) variable: Ident,
 }
 
-/// A variant with its fields.
 pub(crate) struct Variant {
     pub(crate) name: Ident,
     pub(crate) fields: Vec<Numbered<Field>>,
@@ -48,7 +47,7 @@ pub(crate) fn variants(data: &DataEnum) -> syn::Result<Vec<Numbered<Variant>>> {
 
 fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, what: T) -> syn::Result<Numbered<T>> {
     let attribute = attributes.iter().find(|attribute| attribute.path().is_ident("n"));
-    let attribute = attribute.ok_or_else(|| Error::new_spanned(at, "has no number: #[n(…)]"))?;
+    let attribute = attribute.ok_or_else(|| Error::new_spanned(at, "missing number: add #[n(…)]"))?;
     let (number, since) = attribute.parse_args_with(|input: syn::parse::ParseStream<'_>| {
         let number = input.parse::<LitInt>()?.base10_parse::<u32>()?;
         if input.is_empty() {
@@ -63,17 +62,17 @@ fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, what: T) -> syn::Res
         Ok((number, input.parse::<LitInt>()?.base10_parse::<u16>()?))
     })?;
     if number == 0 {
-        return Err(Error::new_spanned(attribute, "numbers begin with 1"));
+        return Err(Error::new_spanned(attribute, "numbers start at 1"));
     }
     Ok(Numbered { number, since, what })
 }
 
-/// In the order of their numbers, each of which is there once.
+/// Sorts by number, and rejects duplicate numbers.
 fn in_order<T>(mut all: Vec<Numbered<T>>, at: impl ToTokens) -> syn::Result<Vec<Numbered<T>>> {
     all.sort_by_key(|one| one.number);
     match all.iter().zip(all.iter().skip(1)).find(|(one, next)| one.number == next.number) {
         Some((twice, _)) => {
-            Err(Error::new_spanned(at, format!("the number {} is there twice", twice.number)))
+            Err(Error::new_spanned(at, format!("the number {} is used twice", twice.number)))
         }
         None => Ok(all),
     }

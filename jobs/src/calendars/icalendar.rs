@@ -1,4 +1,4 @@
-//! What a calendar says (RFC 5545): when its owner is busy.
+//! Extracts busy times from iCalendar data (RFC 5545), and builds and parses CalDAV queries.
 
 mod series;
 mod zone;
@@ -13,13 +13,14 @@ use tandem_state::{ClusterTime, Command, State, TenantId};
 use self::series::Series;
 use self::zone::OwnZones;
 
-/// From when to when.
+/// The start and end of a busy interval.
 pub(super) type Busy = (ClusterTime, ClusterTime);
 
-/// Occurrences that are looked at for one person at most: they are counted from the first one, however long ago that was.
+/// The most occurrences that are expanded for one calendar. A series is expanded from its first occurrence, however old
+/// that is.
 const OCCURRENCES_MAX: usize = 2_000_000;
 
-/// When its owner is busy within this time; its events without a time zone are those of `zone`.
+/// The sorted busy intervals that overlap `from..until`. Floating times are interpreted in `zone`.
 pub(super) fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
     let zone: Tz = zone.parse().unwrap_or_default();
     let mut parser = Parser::new(text);
@@ -41,7 +42,7 @@ pub(super) fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
     busy
 }
 
-/// How the log hears until when somebody is busy by these, if that is news.
+/// The command that updates the extension's `busy_until`, or `None` if it is up to date.
 pub(super) fn told(
     view: &State,
     (tenant, number): (TenantId, &str),
@@ -56,7 +57,7 @@ pub(super) fn told(
     Some(Command::Configure { changes: vec![change] })
 }
 
-/// Until when he is busy who is so now, over events that follow each other.
+/// The end of the current busy time, merging adjacent and overlapping events. `None` if there is no event at `now`.
 fn until(busy: &[Busy], now: ClusterTime) -> Option<ClusterTime> {
     let mut until = None;
     for (begins, ends) in busy {
@@ -67,7 +68,7 @@ fn until(busy: &[Busy], now: ClusterTime) -> Option<ClusterTime> {
     until
 }
 
-/// Asks a server that speaks CalDAV for the events within this time.
+/// The body of a CalDAV `calendar-query` for the events in this interval.
 pub(super) fn query((from, until): Busy) -> String {
     let written = |at: ClusterTime| {
         let text = at.rfc3339().replace(['-', ':'], "");
@@ -83,7 +84,7 @@ pub(super) fn query((from, until): Busy) -> String {
     )
 }
 
-/// The calendars in its answer, one after the other. `None`: it is none.
+/// Concatenates the calendars in a CalDAV response. `None` if the XML is not a `multistatus` response.
 pub(super) fn in_answer(xml: &str) -> Option<String> {
     let (mut reader, mut found, mut is_data, mut is_answer) =
         (Reader::from_str(xml), String::new(), false, false);

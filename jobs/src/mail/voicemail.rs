@@ -5,22 +5,21 @@ use jiff::tz::TimeZone;
 use tandem_state::config::Message;
 use tandem_state::{State, TenantId};
 
-/// What an e-mail with a message says of it.
+/// The content of a voicemail or fax notification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Words {
-    /// `Message-ID`: the same whenever it is sent again.
+    /// The `Message-ID`, which stays the same across retries.
     pub(super) id: String,
-    /// Who seems to send it.
+    /// The display name in `From`.
     pub(super) sender: String,
-    /// What it is about.
     pub(super) subject: String,
-    /// Who called, and when by the tenant's clock.
+    /// The body: the caller, and the time in the tenant's time zone.
     pub(super) text: String,
-    /// What the file with the sound is called.
+    /// The attachment's file name.
     pub(super) file: String,
 }
 
-/// The words for a message; `None`: its tenant is gone.
+/// Composes the notification. Returns `None` if the tenant has been deleted.
 pub(super) fn words(state: &State, tenant: TenantId, message: &Message) -> Option<Words> {
     let tenant = state.tenant(tenant)?;
     let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);

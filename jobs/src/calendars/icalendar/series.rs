@@ -1,7 +1,8 @@
-//! An event with its repeats and their exceptions (RFC 5545 section 3.8.5).
+//! Expands a recurring event with its exceptions (RFC 5545 section 3.8.5).
 //!
-//! `calcard` expands the rules. It gets one series at a time, because it matches exceptions by `SEQUENCE` and not by `UID`, lets
-//! one endless rule use up the limit of all, and reads UTC in the start and the end of a rule as local time.
+//! `calcard` expands the recurrence rules. It gets one series at a time, because it matches exceptions by `SEQUENCE`
+//! instead of `UID`, lets one endless rule use up the limit for all events, and reads a UTC `DTSTART` or `UNTIL` as
+//! local time.
 
 use std::collections::BTreeMap;
 
@@ -17,9 +18,9 @@ use tandem_state::ClusterTime;
 use super::Busy;
 use super::zone::{OwnZones, ZONES_MAX, value};
 
-/// Occurrences of one series at most.
+/// The most occurrences of one series.
 const OCCURRENCES_MAX: usize = 100_000;
-/// No clock is further from UTC.
+/// Exceeds every UTC offset.
 const DAY_S: i64 = 24 * 3_600;
 
 /// The events of one `UID`, with the calendar's time zones.
@@ -41,7 +42,8 @@ impl Series {
         })
     }
 
-    /// Its occurrences that take time, at least those up to `until`. All that are looked at count against `left`.
+    /// The busy intervals of the series, at least up to `until`. Every expanded occurrence is deducted from the budget
+    /// `left`.
     pub(super) fn busy(
         mut self,
         (zone, zones): (Tz, &OwnZones<'_>),
@@ -73,7 +75,8 @@ impl Series {
     }
 }
 
-/// Makes rules end a day after `until`, or a day after their own end in UTC. Gives that end, in seconds since 1970.
+/// Bounds each recurrence rule to a day after `until`, or a day after its own `UNTIL` if that is in UTC. Returns that
+/// `UNTIL` as Unix time in seconds.
 pub(super) fn end_rules(calendar: &mut ICalendar, until: ClusterTime) -> Option<i64> {
     let (until_s, mut found_s) = ((until.0 / 1_000).cast_signed(), None);
     let entries = calendar.components.iter_mut().flat_map(|component| &mut component.entries);
@@ -95,7 +98,7 @@ fn repeats(event: &ICalendarComponent) -> bool {
     event.property(&ICalendarProperty::Rrule).is_some()
 }
 
-/// An event that takes place, and takes his time.
+/// Whether the event is neither cancelled nor transparent.
 fn is_busy(component: &ICalendarComponent) -> bool {
     let has = |name: &ICalendarProperty, value: &ICalendarValue| {
         component.property(name).is_some_and(|property| property.values.contains(value))

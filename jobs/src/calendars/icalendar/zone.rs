@@ -1,5 +1,5 @@
-//! Time zones that a calendar defines itself (RFC 5545 section 3.6.5), such as Outlook's "Customized Time Zone". `calcard` knows
-//! zones by their names alone.
+//! Time zones that a calendar defines in a `VTIMEZONE` (RFC 5545 section 3.6.5), such as Outlook's "Customized Time
+//! Zone". `calcard` resolves zones only by name.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +11,12 @@ use tandem_state::ClusterTime;
 
 use super::series::end_rules;
 
-/// Zones of one calendar that are read.
+/// The most time zones that are read from one calendar.
 pub(super) const ZONES_MAX: usize = 16;
-/// Changes of one zone's clock. Outlook's rules begin in 1601.
+/// The most offset changes of one zone. Outlook's rules start in 1601.
 const CHANGES_MAX: usize = 2_000;
 
-/// For each zone without a known name: from which local time on it is how far ahead of UTC, both in ms.
+/// For each zone with an unknown name, maps the local time of each change to the new UTC offset, both in milliseconds.
 pub(super) struct OwnZones<'a>(BTreeMap<&'a str, BTreeMap<i64, i64>>);
 
 impl<'a> OwnZones<'a> {
@@ -27,14 +27,14 @@ impl<'a> OwnZones<'a> {
         OwnZones(unknown.filter_map(named).collect())
     }
 
-    /// When an event begins at this local time, in ms since 1970. `None`: it is in none of these zones.
+    /// Converts an event's local start time to Unix time in milliseconds. `None` if the event uses none of these zones.
     pub(super) fn start_ms(&self, event: &ICalendarComponent, local_ms: i64) -> Option<i64> {
         let changes = self.0.get(event.property(&ICalendarProperty::Dtstart)?.tz_id()?)?;
         changes.range(..=local_ms).next_back().map(|(_, offset_ms)| local_ms - offset_ms)
     }
 }
 
-/// Summer and winter time begin again and again, as events do.
+/// Expands the zone's standard and daylight observances as if they were recurring events.
 fn changes(calendar: &ICalendar, zone: &ICalendarComponent, until: ClusterTime) -> BTreeMap<i64, i64> {
     let observances = zone.component_ids.iter().filter_map(|id| calendar.component_by_id(*id).cloned());
     let as_event =
