@@ -1,5 +1,6 @@
-//! How long the price of a number takes to find, by the length of the list: `cargo run --release -p tandem-state --example rates`.
-#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it measures")]
+//! Benchmarks the rate lookup for a number in rate decks of several sizes: `cargo run --release -p tandem-state
+//! --example rates`.
+#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 
 use std::hint::black_box;
 use std::io::Write;
@@ -12,7 +13,7 @@ const LOOKUPS: u64 = 1_000_000;
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     for rows in [1_000_u64, 10_000, 260_000] {
-        // Prefixes of all lengths, as a list of the world has them.
+        // Prefixes of all lengths, as in a worldwide rate deck.
         let prefix = |nth: u64| (nth + 10).to_string();
         let rate = |nth: u64| {
             let row = format!(r#"{{"prefix":"+{}","per_minute":"0.0{:03}"}}"#, prefix(nth), nth % 1_000);

@@ -1,8 +1,10 @@
-//! The rules: one log entry in, the answers out.
+//! Applies a Raft log entry to the state, and dispatches its commands.
 //!
-//! [`State::apply`] goes over a batch; each proposal passes the [`window`] of its node and the [`idempotency`] keys
-//! before the dispatcher below hands it to the file of its family. Families return an [`Outcome`] and leave what
-//! is to be published in [`Step`].
+//! [`State::apply`] goes through the proposals of a batch. Each is deduplicated by its request ID (`nodes/dedup.rs`)
+//! and by its idempotency key (`nodes/idempotency.rs`). `dispatch` then calls the command's handler, which is a method
+//! of [`State`] in the module of its subject, such as [`crate::nodes`], [`crate::calls`] or [`crate::billing`]. A
+//! handler returns an [`Outcome`], and leaves events, CDRs, ledger entries and audit records in the `ApplyStep` for
+//! `archive/publish.rs`.
 
 use std::borrow::Cow;
 
@@ -18,17 +20,17 @@ use crate::nodes::NodeRecord;
 use crate::outcome::{Applied, Outcome, Refusal};
 use crate::tables::{NEWEST_APPLY_VERSION, State};
 
-/// One proposal on its way through the rules.
+/// The context in which one proposal is applied.
 pub(crate) struct Step<'a> {
     pub(crate) origin: &'a Origin,
     pub(crate) principal: &'a Principal,
     pub(crate) position: u64,
     pub(crate) now: ClusterTime,
-    /// What is published once the outcome stands. A refusal may publish too (`limit.hit`).
+    /// Published after the handler returns. A refusal can publish too (`limit.hit`).
     pub(crate) effects: Vec<Effect>,
 }
 
-/// Something to publish.
+/// A record that a command handler wants published.
 pub(crate) enum Effect {
     Cdr(Box<Cdr>),
     Event(Option<TenantId>, EventKind),
@@ -41,7 +43,7 @@ impl Step<'_> {
         self.effects.push(Effect::Event(tenant, kind));
     }
 
-    /// The refusal for a limit of a tenant, and its event.
+    /// Emits `limit.hit` for a tenant limit, and returns the matching refusal.
     pub(crate) fn limit_hit(&mut self, tenant: TenantId, name: &str, limit: u32) -> Refusal {
         self.event(Some(tenant), EventKind::LimitHit(name.to_owned()));
         Refusal::LimitReached { name: name.to_owned(), limit }
@@ -49,8 +51,8 @@ impl Step<'_> {
 }
 
 impl State {
-    /// Applies one log entry at `position`. Debug builds check the invariants afterwards (every entry while the
-    /// state is small, else now and then).
+    /// Applies one log entry at `position`. Debug builds then check the invariants: after every entry while the state
+    /// is small, otherwise at intervals.
     pub fn apply(&mut self, position: u64, batch: &Batch) -> Applied {
         let applied = self.apply_unchecked(position, batch);
         if cfg!(debug_assertions) && position.is_multiple_of(self.check_every()) {
@@ -59,7 +61,7 @@ impl State {
         applied
     }
 
-    /// The check walks over all rows: the more there are, the rarer it is.
+    /// The number of entries between invariant checks. A check visits every row, so the interval grows with the state.
     fn check_every(&self) -> u64 {
         match self.rows() {
             0..256 => 1,
@@ -68,7 +70,7 @@ impl State {
         }
     }
 
-    /// [`State::apply`] without the check, for simulators that check by themselves.
+    /// [`State::apply`] without the invariant check, for simulators that run it themselves.
     pub fn apply_unchecked(&mut self, position: u64, batch: &Batch) -> Applied {
         self.position = position;
         self.time = self.time.max(batch.stamp);
@@ -104,7 +106,7 @@ impl State {
         outcome
     }
 
-    /// A command as the rules in force know it: what begins with later ones has its default.
+    /// Restricts a command to the active state machine version: fields of later versions get their defaults.
     fn known<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, Refusal> {
         let current = self.apply_version;
         if current >= NEWEST_APPLY_VERSION {
@@ -168,8 +170,7 @@ impl State {
         }
     }
 
-    /// The proposing node, if it may act for itself under `epoch`: it has announced this incarnation, its epoch is the
-    /// current one, and its lease has not ended.
+    /// The proposing node, if it has announced this incarnation, `epoch` is its current epoch, and its lease is active.
     pub(crate) fn acting_node(&self, step: &Step<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
         let node = self.announced_node(step, epoch)?;
         if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.stands) {
@@ -178,7 +179,7 @@ impl State {
         Ok(node)
     }
 
-    /// The proposing node, if it has announced this incarnation and its epoch is the current one.
+    /// The proposing node, if it has announced this incarnation and `epoch` is its current epoch.
     pub(crate) fn announced_node(&self, step: &Step<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
         let node = self.proposing_node(step)?;
         if node.epoch != epoch {

@@ -1,4 +1,5 @@
-//! Facts that only grow leave the hot state for append-only streams; the state keeps each stream's count and hash chain.
+//! The archive: append-only streams of CDRs, events, audit records and ledger entries. The state keeps only each
+//! stream's record count and hash chain.
 
 pub(crate) mod audit;
 pub(crate) mod publish;
@@ -17,37 +18,33 @@ pub enum Stream {
     /// Named events ([`crate::Event`]).
     #[n(2)]
     Events,
-    /// Who changed the configuration, ended calls, invited nodes ([`AuditRecord`]).
+    /// The audit log: configuration changes, forced hang-ups, node invitations ([`AuditRecord`]).
     #[n(3)]
     Audit,
-    /// What changed the balances of accounts ([`crate::LedgerEntry`]).
+    /// Changes to account balances ([`crate::LedgerEntry`]).
     #[n(4, since = 2)]
     Ledger,
 }
 
-/// One record on its way to the archive.
+/// One record of an archive stream.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ArchiveRecord {
-    /// Which stream.
     #[n(1)]
     pub stream: Stream,
-    /// Its place in the stream, from 0 without gaps.
+    /// The sequence number in the stream, from 0 without gaps.
     #[n(2)]
     pub seq: u64,
-    /// The log position that made it.
+    /// The position of the log entry that produced the record.
     #[n(3)]
     pub position: u64,
-    /// What it says.
     #[n(4)]
     pub fact: Fact,
 }
 
-/// A record with the bytes that are stored of it, which the chain goes over.
+/// A record with its encoding, which is both stored and hashed into the chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Archived {
-    /// What it says.
     pub record: ArchiveRecord,
-    /// How that is written.
     pub bytes: Vec<u8>,
 }
 
@@ -58,7 +55,7 @@ impl From<ArchiveRecord> for Archived {
     }
 }
 
-/// What a record says.
+/// The content of an archive record.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Fact {
     /// In [`Stream::Cdrs`].
@@ -75,10 +72,10 @@ pub enum Fact {
     Entry(#[n(1)] Box<crate::LedgerEntry>),
 }
 
-/// A stream's head in the hot state.
+/// The head of a stream, kept in the replicated state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct StreamHead {
-    /// Records so far.
+    /// The number of records in the stream.
     #[n(1)]
     pub count: u64,
     /// `chain(n) = SHA-256(chain(n-1) || record n)`, zeros before the first.
@@ -86,22 +83,20 @@ pub struct StreamHead {
     pub chain: [u8; 32],
 }
 
-/// Who did what.
+/// An entry of the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AuditRecord {
-    /// When.
     #[n(1)]
     pub at: ClusterTime,
-    /// Who.
     #[n(2)]
     pub principal: crate::Principal,
-    /// What, in words without secrets, such as `put extension acme/101`.
+    /// The action as text without secrets, such as `put extension acme/101`.
     #[n(3)]
     pub action: String,
 }
 
 impl StreamHead {
-    /// The head after one more record, by the very bytes that are stored of it.
+    /// The head after appending a record, given as the exact bytes that are stored.
     pub fn after(self, record: &[u8]) -> StreamHead {
         let hash = Sha256::new().chain_update(self.chain).chain_update(record);
         StreamHead { count: self.count.saturating_add(1), chain: hash.finalize().into() }

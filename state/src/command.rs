@@ -1,4 +1,5 @@
-//! What may be asked of the replicated state. A number that was released is never used for anything else.
+//! The commands of the replicated state machine, and the Raft log entries that carry them. A released variant or field
+//! number is never reused.
 
 use std::net::IpAddr;
 
@@ -14,66 +15,64 @@ use crate::nodes::{Mark, NodeRecord};
 use crate::queues::Absence;
 use crate::registrations::{BindingKey, NewBinding, RefusedPhone, UnbindReason};
 
-/// One Raft log entry: proposals gathered by the leader, stamped once with cluster time.
+/// One Raft log entry: proposals that the leader batched and stamped with cluster time.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Batch {
-    /// The leader's cluster time. `apply` uses the greater of this and the last stamp.
+    /// The leader's cluster time. `apply` uses the later of this and the previous timestamp.
     #[n(1)]
     pub stamp: ClusterTime,
-    /// In the order in which they are applied; their index in here is no part of an event id.
+    /// Applied in order. A proposal's index here is not part of any event ID.
     #[n(2)]
     pub proposals: Vec<Proposal>,
 }
 
-/// A command with who asked, so that a retry applies once.
+/// A command with its request ID, so that a retry applies only once.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Proposal {
-    /// The request id.
+    /// The request ID.
     #[n(1)]
     pub origin: Origin,
-    /// On whose authority.
     #[n(2)]
     pub principal: Principal,
-    /// A replicated idempotency key, for commands that came over the API with one.
+    /// The replicated idempotency key, if the request has one.
     #[n(3)]
     pub idempotency: Option<IdempotencyKey>,
-    /// What is asked.
     #[n(4)]
     pub command: Command,
 }
 
-/// A request id: the `seq`-th proposal of one incarnation of one node.
+/// A request ID: proposal number `seq` of one incarnation of one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Origin {
     /// The proposing node.
     #[n(1)]
     pub node: NodeId,
-    /// Its incarnation; a lower one than the state has seen is refused.
+    /// The node's incarnation. A lower one than the state has seen is refused.
     #[n(2)]
     pub incarnation: Incarnation,
     /// Counts up from 1 in each incarnation.
     #[n(3)]
     pub seq: u64,
-    /// The node wants no outcome below this any more: the window is trimmed to it.
+    /// The node needs no outcome below this sequence number, so its window is trimmed to it.
     #[n(4)]
     pub low_water: u64,
 }
 
-/// On whose authority a command is proposed.
+/// The identity on whose authority a command is proposed.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Principal {
     /// A node acting for itself (calls, bindings, ticks).
     #[n(1)]
     Node(#[n(1)] NodeId),
-    /// An API token, by its id.
+    /// An API token, by its ID.
     #[n(2)]
     Token(#[n(1)] String),
 }
 
-/// An API client's `Idempotency-Key`, with the SHA-256 of the request it belongs to.
+/// An API client's `Idempotency-Key`, with the SHA-256 of its request.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct IdempotencyKey {
-    /// As the client wrote it, at most 255 bytes.
+    /// The key as the client sent it, at most 255 bytes.
     #[n(1)]
     pub key: String,
     /// SHA-256 over method, path and body.
@@ -81,42 +80,38 @@ pub struct IdempotencyKey {
     pub body_hash: [u8; 32],
 }
 
-/// A command. Those by which a node acts for itself carry its node epoch; those about a call carry the call epoch;
-/// `apply` refuses any other than the current one.
+/// A command. Commands by which a node acts for itself carry its node epoch, and commands about a call carry the call
+/// epoch. `apply` refuses any epoch but the current one.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Command {
-    /// Lets time pass: expiries are judged by this alone.
+    /// Runs time-driven work. Only this command expires rows.
     #[n(1)]
     Tick,
     /// Moves cluster time forward, never back, to the median wall clock of a quorum.
     #[n(2)]
     StepTime {
-        /// The new cluster time.
         #[n(1)]
         to: ClusterTime,
     },
-    /// Raises the rules in force, once every member can follow them.
+    /// Raises the state machine version. Refused unless every member supports the new one.
     #[n(3)]
     RaiseApplyVersion {
-        /// The new version.
         #[n(1)]
         to: u16,
     },
-    /// A node started: its record is made or replaced, and its lower incarnations are refused from now on.
+    /// Announces a node's process: creates or replaces its record. Its lower incarnations are refused afterwards.
     #[n(4)]
     NodeStarted {
-        /// What the node says of itself.
         #[n(1)]
         node: NodeRecord,
     },
-    /// A member was taken out of the cluster.
+    /// Removes a member from the cluster.
     #[n(5)]
     NodeRemoved {
-        /// Who.
         #[n(1)]
         node: NodeId,
     },
-    /// Changes the provider's configuration, all of it or (on the first refusal) none.
+    /// Changes the configuration atomically: the first refusal discards all changes.
     #[n(6)]
     Configure {
         /// Applied in order.
@@ -132,33 +127,30 @@ pub enum Command {
         /// The binding; `binding.node` must be the proposing node.
         #[n(2)]
         binding: NewBinding,
-        /// The revision that this replaces, `None` for a new one. Refused if the binding is newer.
+        /// The revision to replace, or `None` for a new binding. Refused if the binding is newer.
         #[n(3)]
         replaces: Option<Revision>,
     },
-    /// Removes one binding. Refused if it is newer than `revision`: the phone moved on.
+    /// Removes one binding. Refused if it is newer than `revision`, because the phone has registered again.
     #[n(8)]
     Unbind {
         /// The acting node's epoch.
         #[n(1)]
         node_epoch: NodeEpoch,
-        /// Whose.
         #[n(2)]
         tenant: TenantId,
         /// The extension.
         #[n(3)]
         number: String,
-        /// Which of its bindings.
         #[n(4)]
         key: BindingKey,
-        /// As the proposer knows it.
+        /// The revision that the proposer has seen.
         #[n(5)]
         revision: Revision,
-        /// Why.
         #[n(6)]
         reason: UnbindReason,
     },
-    /// A node took a call. Refused when a limit of the tenant is reached.
+    /// Creates a call that a node has accepted. Refused if a tenant limit is reached.
     #[n(9)]
     CreateCall {
         /// The owner's epoch.
@@ -167,48 +159,43 @@ pub enum Command {
         /// The record, with its first leg and attempts.
         #[n(2)]
         call: NewCall,
-        /// What began it, of [`crate::bounds::INVITE_MAX`] bytes at most: with it another node can answer the caller.
+        /// The initial INVITE, of at most [`crate::bounds::INVITE_MAX`] bytes. It lets another node answer the caller
+        /// after a failover.
         #[n(3)]
         invite: Option<Invite>,
     },
-    /// The shape of a call changed: legs and attempts that are given are put in place of those with their ids.
+    /// Replicates a change in a call's structure. The given legs and attempts replace those with the same IDs.
     #[n(10)]
     Checkpoint {
-        /// Which call.
         #[n(1)]
         call: CallId,
-        /// Under which ownership.
         #[n(2)]
         epoch: CallEpoch,
-        /// What changed.
         #[n(3)]
         change: CallChange,
     },
-    /// A call is over: its attempts become CDRs, its legs and record leave the tables.
+    /// Ends a call: its attempts become CDRs, and its legs and record are removed.
     #[n(11)]
     EndCall {
-        /// Which call.
         #[n(1)]
         call: CallId,
-        /// Under which ownership.
         #[n(2)]
         epoch: CallEpoch,
-        /// The last changes before it ended, applied first.
+        /// Final changes, applied first.
         #[n(3)]
         change: CallChange,
     },
-    /// An authenticated call that was refused before any target was tried: one CDR, no call.
+    /// Writes one CDR, without creating a call, for an authenticated call that was refused before any target was tried.
     #[n(12)]
     RefuseCall {
         /// The acting node's epoch.
         #[n(1)]
         node_epoch: NodeEpoch,
-        /// What was asked and why not.
         #[n(2)]
         refused: RefusedCall,
     },
-    /// A node holds on to its lease, or gains one. Never deduplicated: each attempt is a command of its own, and one
-    /// that is not newer than the last is refused.
+    /// Acquires or renews a node's lease. Never deduplicated: each attempt is a separate command, and is refused unless
+    /// it is newer than the last.
     #[n(13)]
     Renew {
         /// The lease's epoch.
@@ -217,232 +204,211 @@ pub enum Command {
         /// Counts up from 1 in each incarnation.
         #[n(2)]
         attempt: u64,
-        /// How long the node counts it, from before it sent the attempt.
+        /// The lease's length, which the node counts from just before it sent the attempt.
         #[n(3)]
         lease_ms: u64,
-        /// How far the node's disk is.
+        /// The node's disk progress.
         #[n(4)]
         mark: Mark,
     },
-    /// A member saw no renewal of another node for its lease and the margin. Refused if it was renewed since.
+    /// Expires a lease: a member saw no renewal for the lease's length plus the margin. Refused if the lease has been
+    /// renewed since.
     #[n(14)]
     ExpireLease {
-        /// Whose.
+        /// The lease's holder.
         #[n(1)]
         node: NodeId,
-        /// Which lease.
         #[n(2)]
         epoch: NodeEpoch,
         /// The log position of the renewal that the proposer applied last.
         #[n(3)]
         last_renewal: u64,
     },
-    /// A node's process takes its leave, or a member has proof that it ended. Does not look at renewals.
+    /// Ends a lease because the node is shutting down, or a member has proof that its process exited. Ignores renewals.
     #[n(15)]
     EndLease {
-        /// Whose.
+        /// The lease's holder.
         #[n(1)]
         node: NodeId,
-        /// Which lease.
         #[n(2)]
         epoch: NodeEpoch,
-        /// Of the process that ended.
+        /// The incarnation of the process that ended.
         #[n(3)]
         incarnation: Incarnation,
     },
-    /// Writes down what a principal did that changes nothing in the state (a hang-up ordered, an invitation made).
+    /// Writes an audit record for an action that does not change the state, such as a forced hang-up or an invitation.
     #[n(16)]
     Audit {
-        /// In words without secrets, such as `hang up call 0f...`.
+        /// The action as text without secrets, such as `hang up call 0f...`.
         #[n(1)]
         action: String,
     },
-    /// Takes over a CDR that a node which was given up made and this cluster never saw.
+    /// Imports a CDR that an abandoned node wrote and that this cluster never saw.
     #[n(17)]
     Salvage {
-        /// As that node wrote it. The caller has made sure that the archive has none with its id.
+        /// The CDR as that node wrote it. The proposer has checked that its ID is not in the archive.
         #[n(1)]
         cdr: Box<Cdr>,
     },
-    /// The cluster key of this id seals from now on; every member holds it already. Refused if another one than `from`
-    /// does so now.
+    /// Switches encryption to another cluster key, which every member already holds. Refused unless `from` is the
+    /// active key.
     #[n(18)]
     UseClusterKey {
-        /// As the proposer knows it.
+        /// The active key, as the proposer has seen it.
         #[n(1)]
         from: Option<KeyId>,
-        /// The new one.
         #[n(2)]
         to: KeyId,
     },
-    /// The owner hands a call that talks to another node, with its last changes. Refused if that node can't take it.
+    /// Hands a connected call from its owner to another node. Refused if that node cannot take it.
     #[n(19)]
     MoveCall {
-        /// Which call.
         #[n(1)]
         call: CallId,
-        /// Under which ownership.
         #[n(2)]
         epoch: CallEpoch,
         /// The new owner.
         #[n(3)]
         to: NodeId,
-        /// The last changes before it moves, applied first.
+        /// Final changes before the move, applied first.
         #[n(4)]
         change: CallChange,
     },
-    /// A node is to be emptied before maintenance, or takes work again. A new process of the node takes work.
+    /// Starts or stops draining a node for maintenance. A restart of the node also stops it.
     #[n(20)]
     Drain {
-        /// Which.
         #[n(1)]
         node: NodeId,
-        /// Whether it is to be emptied.
         #[n(2)]
         on: bool,
-        /// What for, in an operator's words.
+        /// The operator's reason, as free text.
         #[n(3, since = 2)]
         reason: String,
     },
-    /// A node's sockets are open. It holds its service addresses again, and those of its site that nobody holds.
+    /// Announces that a node's SIP sockets are open. The node reclaims its service addresses, and takes those of its
+    /// site that have no live holder.
     #[n(21, since = 2)]
     ServePhones {
         /// The acting node's epoch.
         #[n(1)]
         node_epoch: NodeEpoch,
-        /// All that its config names.
+        /// All service addresses in the node's configuration.
         #[n(2)]
         addresses: Vec<IpAddr>,
     },
-    /// A node refused these phones.
+    /// Reports the failed authentications that a node has seen.
     #[n(22, since = 2)]
     Refused {
         /// The acting node's epoch.
         #[n(1)]
         node_epoch: NodeEpoch,
-        /// Who, and why.
         #[n(2)]
         phones: Vec<RefusedPhone>,
     },
-    /// A host may ask again.
+    /// Lifts the ban on a host.
     #[n(23, since = 2)]
     LiftBan {
-        /// Which.
         #[n(1)]
         address: IpAddr,
     },
-    /// Somebody changes the balance of an account.
+    /// Posts a manual ledger entry, which changes an account's balance.
     #[n(24, since = 2)]
     Enter {
-        /// Whose.
         #[n(1)]
         tenant: TenantId,
-        /// How.
         #[n(2)]
         entry: NewEntry,
     },
-    /// An extension may call outside again.
+    /// Lifts an extension's fraud block, so that it can make outbound calls again.
     #[n(25, since = 2)]
     LiftBlock {
-        /// Whose.
         #[n(1)]
         tenant: TenantId,
-        /// Which.
         #[n(2)]
         number: String,
     },
-    /// Days and months of accounts are over, and these begin.
+    /// Starts new billing days and months for accounts whose periods have ended.
     #[n(26, since = 2)]
     OpenPeriods {
         /// One for each tenant.
         #[n(1)]
         periods: Vec<Periods>,
     },
-    /// A month of an account is over, and its calls are added up.
+    /// Invoices a closed billing month of an account.
     #[n(27, since = 2)]
     Invoice {
-        /// Whose.
         #[n(1)]
         tenant: TenantId,
         /// The month's end.
         #[n(2)]
         until: ClusterTime,
-        /// What stands in the invoice; `None`: there is nothing to write one for.
+        /// The invoice document, or `None` if there is nothing to invoice.
         #[n(3)]
         document: Option<FileHash>,
-        /// What the calls have cost.
+        /// The total cost of the month's calls.
         #[n(4)]
         usage: Money,
     },
-    /// A server has taken all CDRs before this one.
+    /// Advances a CDR feed: its server has accepted all CDRs before `next`.
     #[n(28, since = 2)]
     FeedRead {
-        /// Which.
         #[n(1)]
         feed: String,
-        /// The number of the next one.
+        /// The sequence number of the next CDR to deliver.
         #[n(2)]
         next: u64,
     },
-    /// Calls of a tenant have other prices now: their accounts get or pay the difference, for all of them or for none.
+    /// Re-rates a tenant's calls: credits or debits the differences, all or none.
     #[n(29, since = 2)]
     Rerate {
-        /// Whose.
         #[n(1)]
         tenant: TenantId,
-        /// How often that was done before, as whoever asks knows it.
+        /// The number of earlier re-ratings, as the proposer has seen it.
         #[n(2)]
         after: u64,
-        /// The differences.
         #[n(3)]
         corrections: Vec<Correction>,
-        /// Why.
         #[n(4)]
         reason: String,
     },
-    /// An agent of queues goes, or is back.
+    /// Pauses a queue agent, logs the agent out, or makes the agent available again.
     #[n(30, since = 2)]
     Attend {
-        /// Whose.
         #[n(1)]
         tenant: TenantId,
-        /// His extension.
+        /// The agent's extension.
         #[n(2)]
         number: String,
-        /// `None`: he is back.
+        /// `None` makes the agent available.
         #[n(3)]
         absence: Option<Absence>,
     },
-    /// Somebody is muted in a room, or it is locked.
+    /// Mutes or unmutes conference participants, or locks or unlocks the conference.
     #[n(31, since = 2)]
     Moderate {
-        /// Whose.
         #[n(1)]
         tenant: TenantId,
-        /// Which.
         #[n(2)]
         room: String,
-        /// What.
         #[n(3)]
         change: RoomChange,
     },
-    /// A call is to be recorded, or no longer.
+    /// Starts or stops recording a call.
     #[n(32, since = 2)]
     Tape {
-        /// Which.
         #[n(1)]
         call: CallId,
-        /// The extension that wants it, by its phone.
+        /// The extension that requested it from its phone, if any.
         #[n(2)]
         by: Option<String>,
-        /// `None`: the contrary of what it is now.
+        /// `None` toggles the recording.
         #[n(3)]
         on: Option<bool>,
     },
 }
 
 impl Command {
-    /// Whether somebody waits for the outcome. What nobody waits for may wait a moment for company on its way.
+    /// Whether anything waits for the outcome. Other commands may be delayed briefly, to be batched.
     pub fn is_awaited(&self) -> bool {
         match self {
             Command::Tick
@@ -480,7 +446,7 @@ impl Command {
         }
     }
 
-    /// The call that it is about.
+    /// The call that the command concerns, if any.
     pub fn call(&self) -> Option<CallId> {
         match self {
             Command::CreateCall { call, .. } => Some(call.id),
@@ -518,7 +484,7 @@ impl Command {
         }
     }
 
-    /// Compare-and-set by themselves: the window of outcomes neither answers nor keeps them.
+    /// Whether this is a lease command. These are compare-and-set operations, and bypass the deduplication window.
     pub fn is_of_leases(&self) -> bool {
         matches!(self, Command::Renew { .. } | Command::ExpireLease { .. } | Command::EndLease { .. })
     }

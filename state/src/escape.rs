@@ -1,12 +1,12 @@
-//! Text from outside as it may be shown. A phone chooses what it dials and how it names itself; none of that may begin a
-//! line of its own, move a terminal's cursor, or turn the order in which the rest is read (CWE-117, CWE-150).
+//! Escapes untrusted text for logs and terminals. A phone chooses its dialled number and its display name. Neither may
+//! start a new line, move the cursor or change the text direction (log injection: CWE-117, CWE-150).
 
-/// Control characters, and those that turn the direction of reading, as JSON escapes them: `\n`, `\u001b`.
+/// Escapes control characters and bidirectional marks in JSON style: `\u001b` for ESC.
 pub fn plain(text: &str) -> String {
     escaped(text, &[])
 }
 
-/// The same for text of several lines, whose own line ends stay.
+/// Like [`plain`], but keeps line feeds.
 pub fn plain_lines(text: &str) -> String {
     escaped(text, &['\n'])
 }
@@ -25,7 +25,7 @@ fn escaped(text: &str, kept: &[char]) -> String {
     shown
 }
 
-/// Whether a character does something instead of being seen: C0, DEL, C1, line separators, marks of direction.
+/// Whether a character needs escaping: C0, DEL, C1, line separators and bidirectional marks.
 fn acts(c: char) -> bool {
     let turns =
         matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');

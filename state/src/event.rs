@@ -1,4 +1,4 @@
-//! What subscribers are told, in log order.
+//! The events that `apply` emits, which subscribers receive in log order.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -16,13 +16,12 @@ use crate::queues::Absence;
 use crate::registrations::{Binding, RefusedPhone, UnbindReason};
 use crate::trunks::Shortcoming;
 
-/// Where an event stands: log position, then its count within that entry.
+/// An event's ID: the log position, then the event's index within that entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record)]
 pub struct EventId {
-    /// The log entry.
     #[n(1)]
     pub position: u64,
-    /// From 0 within it.
+    /// Counts from 0 within the entry.
     #[n(2)]
     pub index: u32,
 }
@@ -45,24 +44,20 @@ impl FromStr for EventId {
     }
 }
 
-/// One event.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Event {
-    /// Its place.
     #[n(1)]
     pub id: EventId,
-    /// When, in cluster time.
     #[n(2)]
     pub at: ClusterTime,
-    /// Whose; `None` is the operator's.
+    /// `None` for the operator's events.
     #[n(3)]
     pub tenant: Option<TenantId>,
-    /// What.
     #[n(4)]
     pub kind: EventKind,
 }
 
-/// What happened.
+/// The type and payload of an event. Each variant's comment starts with the event's public name.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum EventKind {
     /// `call.created`
@@ -83,7 +78,7 @@ pub enum EventKind {
     /// `call.ended`, with the cause of its last attempt
     #[n(6)]
     CallEnded(#[n(1)] CallFacts, #[n(2)] Cause),
-    /// `call.refused`: no call was made of it
+    /// `call.refused`: refused before a call was created
     #[n(7)]
     CallRefused(#[n(1)] CallFacts, #[n(2)] Cause),
     /// `registration.added`
@@ -101,93 +96,92 @@ pub enum EventKind {
     /// `node.removed`
     #[n(12)]
     NodeRemoved(#[n(1)] NodeId),
-    /// `tenant.changed`: it, its extensions or numbers
+    /// `tenant.changed`: the tenant, its extensions or its numbers changed
     #[n(13)]
     TenantChanged(#[n(1)] String),
     /// `tenant.removed`
     #[n(14)]
     TenantRemoved(#[n(1)] String),
-    /// `limit.hit`, by the limit's name
+    /// `limit.hit`, with the limit's name
     #[n(15)]
     LimitHit(#[n(1)] String),
-    /// `node.down`: its lease ended; the record has the epoch of the next one
+    /// `node.down`: the node's lease ended. The record has the epoch of its next lease.
     #[n(16)]
     NodeDown(#[n(1)] Box<NodeRecord>, #[n(2)] LeaseEnd),
-    /// `call.moved`: it goes on at the node that the facts name
+    /// `call.moved`: the call continues on the node that the payload names
     #[n(17)]
     CallMoved(#[n(1)] CallFacts, #[n(2)] Move),
     /// `node.draining`, or `node.undrained`
     #[n(18)]
     NodeDraining(#[n(1)] NodeId, #[n(2)] bool),
-    /// `node.fenced`: its lease ended and nobody knows that its process did, so it may be alive and must do nothing for what
-    /// moved on; the record has the epoch that ended
+    /// `node.fenced`: the lease ended without proof that the process exited. The node may be alive, and must not act
+    /// for anything that has moved. The record has the epoch that ended.
     #[n(19)]
     NodeFenced(#[n(1)] Box<NodeRecord>, #[n(2)] LeaseEnd),
-    /// `node.returned`: it holds a lease again, under the record's epoch; whether another process of it does
+    /// `node.returned`: the node holds a lease again, under the record's epoch. The flag is set if it has restarted.
     #[n(20)]
     NodeReturned(#[n(1)] Box<NodeRecord>, #[n(2)] bool),
-    /// `node.serving`: its sockets are open to phones
+    /// `node.serving`: the node's SIP sockets are open
     #[n(21, since = 2)]
     NodeServing(#[n(1)] NodeId),
-    /// `address.moved`: another node holds a service address
+    /// `address.moved`: a service address has a new holder
     #[n(22, since = 2)]
     AddressMoved(#[n(1)] AddressMove),
-    /// `registration.refused`: a phone is refused, for the first time in a while
+    /// `registration.refused`: a phone failed authentication, for the first time or after a gap
     #[n(23, since = 2)]
     PhoneRefused(#[n(1)] Box<RefusedPhone>),
-    /// `ban.added`: a host tried too many passwords
+    /// `ban.added`: a host had too many failed logins
     #[n(24, since = 2)]
     BanAdded(#[n(1)] IpAddr),
-    /// `ban.lifted`: by its time, or by an operator
+    /// `ban.lifted`: the ban expired, or an operator lifted it
     #[n(25, since = 2)]
     BanLifted(#[n(1)] IpAddr),
-    /// `extension.suspected`: it does half of what it would be blocked for
+    /// `extension.suspected`: the extension reached half of a fraud threshold
     #[n(26, since = 2)]
     ExtensionSuspected(#[n(1)] String, #[n(2)] Suspicion),
-    /// `extension.blocked`: it calls nobody outside any more
+    /// `extension.blocked`: fraud detection blocked the extension's outbound calls
     #[n(27, since = 2)]
     ExtensionBlocked(#[n(1)] String, #[n(2)] Suspicion),
     /// `extension.unblocked`
     #[n(28, since = 2)]
     ExtensionUnblocked(#[n(1)] String),
-    /// `account.low`: the balance went below what the account wants to be warned of
+    /// `account.low`: the balance fell below the account's warning threshold
     #[n(29, since = 2)]
     AccountLow(#[n(1)] Money),
-    /// `trunk.demoted`: a carrier serves badly, and comes after all others for a while
+    /// `trunk.demoted`: the carrier performs badly, and is temporarily tried last
     #[n(30, since = 2)]
     TrunkDemoted(#[n(1)] String, #[n(2)] Shortcoming),
-    /// `trunk.restored`: it takes calls again
+    /// `trunk.restored`: the trunk's demotion ended
     #[n(31, since = 2)]
     TrunkRestored(#[n(1)] String),
-    /// `queue.joined` and others: something became of a caller in a queue
+    /// `queue.joined` and the other queue events
     #[n(32, since = 2)]
     Queue(#[n(1)] Box<QueueNews>),
-    /// `agent.paused`, `agent.left` or `agent.back`: somebody gets no calls from queues, or gets them again
+    /// `agent.paused`, `agent.left` or `agent.back`: a queue agent's availability changed
     #[n(33, since = 2)]
     Agent(#[n(1)] String, #[n(2)] Option<Absence>),
-    /// `room.entered` and others: something became of somebody in a room, or of the room
+    /// `room.entered` and the other conference events
     #[n(34, since = 2)]
     Room(#[n(1)] Box<RoomNews>),
-    /// `recording.started` and others: whether a call is recorded
+    /// `recording.started` and the other call recording events
     #[n(35, since = 2)]
     Tape(#[n(1)] Box<TapeNews>),
-    /// `call.observed` or `call.unobserved`: whether a supervisor hears a call
+    /// `call.observed` or `call.unobserved`: a supervisor started or stopped monitoring a call
     #[n(36, since = 2)]
     Observed(#[n(1)] Box<ObserverNews>),
-    /// `appointment.due`: this node is to make the call
+    /// `appointment.due`: a scheduled call is due
     #[n(37, since = 2)]
     AppointmentDue {
-        /// Whose it is.
         #[n(1)]
         tenant: TenantId,
-        /// Which.
+        /// The ID of the scheduled call.
         #[n(2)]
         id: String,
-        /// The node.
+        /// The node that must originate the call.
         #[n(3)]
         node: NodeId,
     },
-    /// `appointment.missed`: nobody answered, or no fax came through, and it is not tried again
+    /// `appointment.missed`: a scheduled call was not answered, or its fax failed, and it is not retried
     #[n(38, since = 2)]
     AppointmentMissed(#[n(1)] String),
 }
@@ -242,109 +236,102 @@ impl EventKind {
     }
 }
 
-/// How a call came to a new owner.
+/// A call's move to a new owner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Move {
-    /// Its former owner.
+    /// The former owner.
     #[n(1)]
     pub from: NodeId,
-    /// The new ownership.
+    /// The new call epoch.
     #[n(2)]
     pub epoch: CallEpoch,
-    /// The former owner's process is known to have ended. One that only fell silent may still carry the call's media.
+    /// The former owner's process is known to have exited. An owner that only went silent may still relay the call's
+    /// media.
     #[n(3)]
     pub is_proven: bool,
 }
 
-/// A service address went from one node to another.
+/// A service address's move from one node to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddressMove {
-    /// Which.
     #[n(1)]
     pub address: IpAddr,
-    /// Who held it.
     #[n(2)]
     pub from: NodeId,
-    /// Who holds it now.
     #[n(3)]
     pub to: NodeId,
 }
 
-/// What became of a caller in a queue. All figures of queues are counted from these.
+/// An event about a caller in a queue. All queue statistics are computed from these.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct QueueNews {
-    /// His call.
     #[n(1)]
     pub call: CallFacts,
-    /// The queue.
     #[n(2)]
     pub queue: String,
-    /// Since when he is in it.
+    /// The time at which the caller joined the queue.
     #[n(3)]
     pub since: ClusterTime,
-    /// What.
     #[n(4)]
     pub what: QueueStep,
 }
 
-/// See [`QueueNews`].
+/// The type of a [`QueueEvent`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum QueueStep {
     /// `queue.joined`
     #[n(1)]
     Joined,
-    /// `queue.offered`: these extensions ring for him
+    /// `queue.offered`: agents are ringing for the caller
     #[n(2)]
     Offered {
-        /// So many offers came to nothing before.
+        /// The number of earlier, unanswered offers.
         #[n(1)]
         number: u32,
-        /// Who.
+        /// The extensions that ring.
         #[n(2)]
         to: Vec<String>,
-        /// For how long.
         #[n(3)]
         ring_ms: u64,
     },
-    /// `queue.missed`: none of them took him
+    /// `queue.missed`: none of these extensions answered
     #[n(3)]
     Missed(#[n(1)] Vec<String>),
     /// `queue.answered`
     #[n(4)]
     Answered {
-        /// By whom.
+        /// The extension that answered.
         #[n(1)]
         by: String,
-        /// As soon as the queue promises.
+        /// The call was answered within the queue's service level target, `answer_within`.
         #[n(2)]
         in_time: bool,
     },
-    /// `queue.turned_away`: he is to wait no longer, for this reason
+    /// `queue.turned_away`: the queue stopped the caller's wait, for this reason
     #[n(5)]
     TurnedAway(#[n(1)] String),
-    /// `queue.left`: his callflow goes on without an answer
+    /// `queue.left`: the call flow continues without an answer
     #[n(6)]
     Left,
-    /// `queue.abandoned`: he hung up
+    /// `queue.abandoned`: the caller hung up
     #[n(7)]
     Abandoned,
-    /// `queue.served`: who answered him has no more to do with his call
+    /// `queue.served`: the agent who answered has left the call
     #[n(8)]
     Served {
-        /// Who.
+        /// The agent's extension.
         #[n(1)]
         by: String,
-        /// When he had answered.
         #[n(2)]
         answered: ClusterTime,
-        /// So long he rests.
+        /// The agent's wrap-up time.
         #[n(3)]
         rests_ms: u64,
     },
-    /// `queue.callback`: he hung up, and is called when it is his turn
+    /// `queue.callback`: the caller hung up, and is called back on reaching the head of the queue
     #[n(9)]
     Postponed,
-    /// `queue.returned`: he was called, and waits at his old place
+    /// `queue.returned`: the caller answered the callback, and waits at the former position
     #[n(10)]
     Returned,
 }
@@ -367,21 +354,19 @@ impl QueueStep {
     }
 }
 
-/// What became of somebody in a room, or of the room by his doing.
+/// An event about a conference participant, or about a change that the participant made to the conference.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RoomNews {
-    /// His call.
+    /// The participant's call.
     #[n(1)]
     pub call: CallFacts,
-    /// The room.
     #[n(2)]
     pub room: String,
-    /// What.
     #[n(3)]
     pub what: RoomStep,
 }
 
-/// See [`RoomNews`].
+/// The type of a [`ConferenceEvent`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum RoomStep {
     /// `room.entered`
@@ -390,16 +375,17 @@ pub enum RoomStep {
     /// `room.left`
     #[n(2)]
     Left,
-    /// `room.muted` or `room.unmuted`: whether the others hear him
+    /// `room.muted` or `room.unmuted`
     #[n(3)]
     Muted(#[n(1)] bool),
-    /// `room.locked` or `room.opened`: whether anybody else is let in
+    /// `room.locked` or `room.opened`: a locked conference admits no new participants
     #[n(4)]
     Locked(#[n(1)] bool),
-    /// `room.turned_away`: he found no place
+    /// `room.turned_away`: the conference is full
     #[n(5)]
     Full,
-    /// `room.over`: whom he came to hear has gone
+    /// `room.over`: the conference ends for this participant, because the paging party or the tenant's last extension
+    /// left
     #[n(6)]
     Over,
 }
@@ -420,34 +406,32 @@ impl RoomStep {
     }
 }
 
-/// Whether a call is recorded.
+/// A change in the recording status of a call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct TapeNews {
-    /// Which.
     #[n(1)]
     pub call: CallFacts,
-    /// Whether.
     #[n(2)]
     pub what: TapeStep,
 }
 
-/// See [`TapeNews`].
+/// The type of a [`RecordingEvent`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum TapeStep {
     /// `recording.started`
     #[n(1)]
     Started {
-        /// The queue that brought them together, if one did.
+        /// The queue that connected the parties; empty if there was none.
         #[n(1)]
         queue: String,
-        /// Of all parts of the conversation.
+        /// Links the recordings of one conversation across transfers.
         #[n(2)]
         interaction: InteractionId,
     },
     /// `recording.stopped`
     #[n(2)]
     Stopped,
-    /// `recording.refused`: it was to be, and this limit was reached
+    /// `recording.refused`: the recording did not start, because this limit was reached
     #[n(3)]
     Refused(#[n(1)] String),
 }
@@ -463,39 +447,36 @@ impl TapeStep {
     }
 }
 
-/// How a supervisor hears a call.
+/// A change in a supervisor's monitoring (monitor, whisper, barge) of a call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ObserverNews {
-    /// His own call.
+    /// The supervisor's own call.
     #[n(1)]
     pub call: CallFacts,
-    /// The one that he hears.
+    /// The monitored call.
     #[n(2)]
     pub of: CallId,
-    /// For whose sake.
+    /// The monitored agent's extension.
     #[n(3)]
     pub agent: String,
-    /// `None`: no longer.
+    /// `None` when monitoring ends.
     #[n(4)]
     pub joins: Option<Joins>,
 }
 
-/// What every call event says.
+/// The fields that every call event has.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CallFacts {
-    /// Which.
     #[n(1)]
     pub id: CallId,
-    /// Kept over transfers.
+    /// Stays the same across transfers.
     #[n(2)]
     pub interaction: InteractionId,
-    /// Its owner.
+    /// The call's owner.
     #[n(3)]
     pub node: NodeId,
-    /// Who called.
     #[n(4)]
     pub from: Party,
-    /// Who was called.
     #[n(5)]
     pub to: Party,
 }

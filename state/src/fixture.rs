@@ -1,4 +1,4 @@
-//! Short names for what the tests beside the rules are made of.
+//! Builders and prepared states for the crate's unit tests.
 
 use crate::archive::Fact;
 use crate::config::*;
@@ -67,7 +67,7 @@ pub(crate) fn batch(stamp: u64, proposals: Vec<Proposal>) -> Batch {
     Batch { stamp: ClusterTime(stamp), proposals }
 }
 
-/// Applies one proposal at the next position and the present time.
+/// Applies one proposal at the next position, without advancing time.
 pub(crate) fn run(state: &mut State, proposal: Proposal) -> Applied {
     run_at(state, 0, proposal)
 }
@@ -77,7 +77,7 @@ pub(crate) fn run_at(state: &mut State, stamp: u64, proposal: Proposal) -> Appli
     state.apply(state.position + 1, &batch(stamp, vec![proposal]))
 }
 
-/// Nodes 1 and 2, which hold leases, and tenant acme (id 1) with extensions 101 and 102, at position 1 and time 1,000.
+/// A state at position 1 and time 1,000: nodes 1 and 2 with leases, and tenant acme (ID 1) with extensions 101 and 102.
 pub(crate) fn started() -> State {
     let mut state = without_leases();
     let renewals = vec![propose(1, 0, renew(1, 1)), propose(2, 0, renew(1, 1))];
@@ -86,7 +86,7 @@ pub(crate) fn started() -> State {
     state
 }
 
-/// [`started`], but that the nodes have only begun.
+/// Like [`started`], but the nodes have no leases yet.
 fn without_leases() -> State {
     let mut state = State::default();
     let acme = vec![
@@ -104,7 +104,7 @@ fn without_leases() -> State {
     state
 }
 
-/// The same, but that each node has renewed once, for 1,800 ms, at position 4 and time 2,000.
+/// Like [`started`], but the nodes acquire their leases of 1,800 ms at position 4 and time 2,000.
 pub(crate) fn leased() -> State {
     let mut state = without_leases();
     let applied = state.apply(4, &batch(2000, vec![propose(1, 0, renew(1, 1)), propose(2, 0, renew(1, 1))]));
@@ -135,7 +135,7 @@ pub(crate) fn flow(node: u64, transport: Transport) -> Flow {
     }
 }
 
-/// A binding of an extension of acme to node 1 over UDP.
+/// Binds an extension of acme to node 1 over UDP.
 pub(crate) fn bind(number: &str, cseq: u32) -> Command {
     bind_over(number, cseq, Transport::Udp)
 }
@@ -197,7 +197,7 @@ pub(crate) fn leg(id: u128, call: u128) -> LegRecord {
     }
 }
 
-/// A call of acme from 101 to 102 with one attempt; its id is that of its owner too.
+/// Creates a call of acme from 101 to 102 with one attempt. Node 2 owns call 2, and node 1 owns all others.
 pub(crate) fn create_call(id: u64) -> Command {
     let mut change = CallChange { attempts: vec![attempt(1)], ..CallChange::default() };
     change.legs = vec![leg(u128::from(id) + 1000, u128::from(id))];
@@ -263,7 +263,7 @@ pub(crate) fn ledger(applied: &Applied) -> Vec<LedgerEntry> {
     applied.archive.iter().filter_map(of).collect()
 }
 
-/// [`started`], but that acme has this balance; a minute in countries that begin with 4 costs 0.10.
+/// Like [`started`], but acme has an account with this balance. Calls to the prefix +4 cost 0.10 per minute.
 pub(crate) fn paying(balance: &str) -> State {
     let mut state = started();
     state.apply_version = 2;
@@ -277,10 +277,10 @@ pub(crate) fn paying(balance: &str) -> State {
     state
 }
 
-/// The first one of a call of acme's 101 to outside, which is paid for so long.
+/// The first attempt of an outbound call from acme's 101, with `paid_s` seconds reserved.
 pub(crate) fn paid_attempt(state: &State, number: &str, paid_s: u32) -> Attempt {
     let deck = state.find::<RateDeck>(TenantId::PROVIDER, "retail");
-    let rate = deck.and_then(|deck| deck.rate(number)).expect("a price");
+    let rate = deck.and_then(|deck| deck.rate(number)).expect("the deck has a rate");
     let charge = Charge {
         deck: "retail".into(),
         prefix: rate.prefix.clone(),
@@ -301,7 +301,7 @@ pub(crate) fn paid_attempt(state: &State, number: &str, paid_s: u32) -> Attempt 
     }
 }
 
-/// A call with that.
+/// Creates an outbound call with this attempt.
 pub(crate) fn create_paid(id: u64, attempt: Attempt) -> Command {
     let change = CallChange { attempts: vec![attempt], ..CallChange::default() };
     let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, change) else { panic!() };
@@ -309,7 +309,7 @@ pub(crate) fn create_paid(id: u64, attempt: Attempt) -> Command {
     Command::CreateCall { node_epoch, call, invite }
 }
 
-/// Its secrets tell what they were made of.
+/// A fake [`Edge`] whose digests and secrets show their inputs.
 pub(crate) struct Told;
 
 impl Edge for Told {

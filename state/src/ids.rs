@@ -1,4 +1,4 @@
-//! Identifiers and stamps: newtypes, so that no two of them can be swapped by mistake.
+//! Identifiers, counters and timestamps, as newtypes so that they cannot be mixed up.
 
 use std::fmt;
 use std::str::FromStr;
@@ -35,7 +35,7 @@ macro_rules! hex_id {
         impl FromStr for $name {
             type Err = BadId;
 
-            /// Exactly the lower-case hexadecimal digits that `Display` prints.
+            /// Accepts exactly the lower-case hexadecimal digits that `Display` prints.
             fn from_str(text: &str) -> Result<Self, BadId> {
                 let plain = text.len() == $width
                     && text.bytes().all(|b| b.is_ascii_digit() || (b'a'..=b'f').contains(&b));
@@ -48,21 +48,22 @@ macro_rules! hex_id {
     };
 }
 
-/// A text that is no identifier of the asked kind.
+/// The string is not a valid identifier of the requested type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not an identifier: expected lower-case hexadecimal digits")]
 pub struct BadId;
 
 hex_id!(
-    /// A cluster, drawn at `cluster init`.
+    /// A cluster's ID, generated at random by `cluster init`.
     ClusterId, u128, 32
 );
 hex_id!(
-    /// A node's identity, drawn at its first start; its Raft id too. A wiped directory is a new node.
+    /// A node's identity and Raft ID, generated at random at its first start. A wiped data directory makes a new node.
     NodeId, u64, 16
 );
 hex_id!(
-    /// A cluster key, by which secrets in the state are sealed. Derived from the key, and tells nothing of it.
+    /// The ID of a cluster key, which encrypts the secrets in the state. It is derived from the key, and reveals
+    /// nothing about it.
     KeyId, u64, 16
 );
 hex_id!(
@@ -74,28 +75,28 @@ hex_id!(
     LegId, u128, 32
 );
 hex_id!(
-    /// What binds the calls of one conversation together over transfers.
+    /// Links the calls of one conversation across transfers.
     InteractionId, u128, 32
 );
 number_id!(
-    /// A tenant; never used again after the tenant is removed.
+    /// A tenant's ID; never reused after the tenant is removed.
     TenantId, u32
 );
 impl TenantId {
-    /// Under this stands what is the provider's own.
+    /// The owner of the provider's own resources.
     pub const PROVIDER: TenantId = TenantId(0);
 }
 
 number_id!(
-    /// How often a node's process has been started under this identity.
+    /// Counts the process starts of a node.
     Incarnation, u64
 );
 number_id!(
-    /// Counts the leases of a node: it rises when one ends. 1 until leases are in force.
+    /// Counts the leases of a node: it starts at 1, and rises when a lease ends.
     NodeEpoch, u64
 );
 number_id!(
-    /// Counts the owners of a call. Fixed at 1 until calls move.
+    /// Counts the owners of a call: it starts at 1, and rises when the call moves.
     CallEpoch, u64
 );
 number_id!(
@@ -103,7 +104,7 @@ number_id!(
     Revision, u64
 );
 
-/// SHA-256 of a file, by which the nodes find it.
+/// The SHA-256 of a file, which is its address on all nodes.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record, Serialize, Deserialize,
 )]
@@ -149,7 +150,7 @@ impl From<FileHash> for String {
 pub struct ClusterTime(pub u64);
 
 impl ClusterTime {
-    /// This time plus a span in milliseconds, at the end of time if it overflows.
+    /// Adds a duration in milliseconds, saturating on overflow.
     pub fn plus_ms(self, span_ms: u64) -> ClusterTime {
         ClusterTime(self.0.saturating_add(span_ms))
     }
@@ -161,7 +162,7 @@ impl ClusterTime {
         format!("{stamp:.3}")
     }
 
-    /// Milliseconds from `earlier` to this time, 0 if it is later.
+    /// Milliseconds from `earlier` to this time, or 0 if `earlier` is later.
     pub fn since_ms(self, earlier: ClusterTime) -> u64 {
         self.0.saturating_sub(earlier.0)
     }

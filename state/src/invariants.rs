@@ -1,5 +1,5 @@
-//! What holds between the tables after every log entry, numbered. A replica for which one does not hold must stop:
-//! it no longer knows what the cluster agreed on.
+//! The numbered invariants that hold between the tables after every log entry. A replica that violates one must stop,
+//! because its state may differ from the one that the cluster agreed on.
 
 use std::collections::BTreeSet;
 
@@ -10,13 +10,12 @@ use crate::nodes::ServiceAddress;
 use crate::queues::QueueStage;
 use crate::tables::State;
 
-/// An invariant that does not hold.
+/// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("invariant {number} does not hold: {what}")]
+#[error("invariant {number} is violated: {what}")]
 pub struct Broken {
-    /// Which.
     pub number: u8,
-    /// Where.
+    /// The table or row that violates it.
     pub what: String,
 }
 
@@ -25,7 +24,7 @@ type Checked = Result<(), Broken>;
 macro_rules! resources {
     ($($number:tt $list:ident $type:ident,)*) => {
         impl State {
-            /// 3: resources are of tenants that exist, or of the provider, and what they refer to exists.
+            /// 3: every resource belongs to an existing tenant or to the provider, and its references resolve.
             fn resources_have_an_owner(&self) -> Checked {
                 $(
                     for ((owner, key), one) in &self.config.$list {
@@ -45,7 +44,7 @@ macro_rules! resources {
 crate::for_each_resource!(resources);
 
 impl State {
-    /// Checks all invariants; walks every table.
+    /// Checks all invariants. Scans every table.
     pub fn check_invariants(&self) -> Checked {
         self.derived_tables_are_as_rebuilt()?;
         self.names_are_unique()?;
@@ -61,7 +60,7 @@ impl State {
         self.nobody_is_offered_twice()
     }
 
-    /// 1: whoever changed a row changed what is derived from it.
+    /// 1: the derived tables equal those rebuilt from the primary tables.
     fn derived_tables_are_as_rebuilt(&self) -> Checked {
         let mut rebuilt = self.clone();
         rebuilt.rebuild_derived();
@@ -79,16 +78,16 @@ impl State {
             "calls by trunk".to_owned()
         })?;
         holds(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
-        holds(1, rebuilt.queues.offers == self.queues.offers, || "whom queues ring".to_owned())?;
-        holds(1, rebuilt.calls.monitors == self.calls.monitors, || "who hears calls".to_owned())?;
+        holds(1, rebuilt.queues.offers == self.queues.offers, || "queue offers".to_owned())?;
+        holds(1, rebuilt.calls.monitors == self.calls.monitors, || "monitored calls".to_owned())?;
         holds(1, rebuilt.recordings.active == self.recordings.active, || {
-            "calls that are recorded".to_owned()
+            "active recordings".to_owned()
         })?;
         holds(1, rebuilt.conferences.participants == self.conferences.participants, || {
-            "who is in rooms".to_owned()
+            "conference participants".to_owned()
         })?;
         holds(1, rebuilt.billing.reservations == self.billing.reservations, || {
-            "money by extension".to_owned()
+            "reservations by extension".to_owned()
         })?;
         holds(1, rebuilt.tenants.usage == self.tenants.usage, || {
             format!("{:?} for {:?}", self.tenants.usage, rebuilt.tenants.usage)
@@ -101,24 +100,24 @@ impl State {
         })?;
         holds(1, rebuilt.nodes.key_expiries == self.nodes.key_expiries, || "keys by expiry".to_owned())?;
         holds(1, rebuilt.nodes.node_keys == self.nodes.node_keys, || {
-            format!("{} keys of nodes", self.nodes.node_keys)
+            format!("{} idempotency keys of nodes", self.nodes.node_keys)
         })
     }
 
-    /// 2: no two tenants share a name, a domain or an id, no two nodes a name; tenant ids are not ahead of their count.
+    /// 2: tenant names, domains and IDs are unique, and so are node names. No tenant ID exceeds the last allocated one.
     fn names_are_unique(&self) -> Checked {
         let rows = &self.config.tenants;
         let ids: BTreeSet<TenantId> = rows.keys().map(|(id, _)| *id).collect();
         let domains: BTreeSet<&str> = rows.values().map(|tenant| tenant.domain.as_str()).collect();
         let unique = [ids.len(), domains.len(), self.tenants.by_name.len()] == [rows.len(); 3];
-        holds(2, unique, || "two tenants".to_owned())?;
+        holds(2, unique, || "duplicate tenant name, domain or ID".to_owned())?;
         let names: BTreeSet<&str> = self.nodes.records.values().map(|node| node.name.as_str()).collect();
-        holds(2, names.len() == self.nodes.records.len(), || "two nodes".to_owned())?;
+        holds(2, names.len() == self.nodes.records.len(), || "duplicate node name".to_owned())?;
         let last = ids.last().copied().unwrap_or_default();
         holds(2, last <= self.tenants.last_id, || format!("tenant {last}"))
     }
 
-    /// 4: a binding stands under its own key, for an extension that exists, at a node that exists.
+    /// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
     fn bindings_have_an_extension_and_are_not_from_the_future(&self) -> Checked {
         for (row, binding) in &self.registrations.bindings {
             let spec = &binding.spec;
@@ -131,7 +130,7 @@ impl State {
         Ok(())
     }
 
-    /// 5: a call's legs are in the leg table and name that call; no leg is without its call.
+    /// 5: a call's legs are in the leg table and refer back to the call, and every leg has a call.
     fn calls_and_legs_know_each_other(&self) -> Checked {
         let mut legs = 0;
         for (id, call) in &self.calls.active {
@@ -150,7 +149,7 @@ impl State {
             .map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX))
             .sum();
         holds(5, inside == engaged, || format!("{inside} legs without a trunk, {engaged} by number"))?;
-        holds(5, legs == self.calls.legs.len(), || format!("{} legs, of calls {legs}", self.calls.legs.len()))
+        holds(5, legs == self.calls.legs.len(), || format!("{} leg rows, {legs} in calls", self.calls.legs.len()))
     }
 
     /// 6: a call's owner and tenant exist.
@@ -162,7 +161,7 @@ impl State {
         Ok(())
     }
 
-    /// 7: start, answer and end follow each other and none is in the future.
+    /// 7: start, answer and end are in order, and none is in the future.
     fn times_of_calls_are_in_order(&self) -> Checked {
         for (id, call) in &self.calls.active {
             let answer = call.answer.unwrap_or(self.time);
@@ -178,7 +177,7 @@ impl State {
         Ok(())
     }
 
-    /// 8: a window holds nothing below its low-water mark, and not too much.
+    /// 8: a window has no outcome below its low-water mark, and stays within its size limit.
     fn windows_are_trimmed_and_bounded(&self) -> Checked {
         for (node, window) in &self.nodes.windows {
             let lowest = window.outcomes.get_min().map_or(u64::MAX, |(seq, _)| *seq);
@@ -188,13 +187,13 @@ impl State {
         Ok(())
     }
 
-    /// 9: tables with a bound keep it.
+    /// 9: tables stay within their size limits.
     fn tables_are_bounded(&self) -> Checked {
         holds(9, self.nodes.records.len() <= NODES_MAX, || "nodes".to_owned())?;
         holds(9, self.nodes.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
         holds(9, self.config.tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
         let clients = self.nodes.idempotency.len().saturating_sub(self.nodes.node_keys);
-        holds(9, self.registrations.failures.len() <= REFUSED_MAX, || "refused phones".to_owned())?;
+        holds(9, self.registrations.failures.len() <= REFUSED_MAX, || "failed authentications".to_owned())?;
         holds(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
         holds(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
         for (id, call) in &self.calls.active {
@@ -204,7 +203,7 @@ impl State {
         Ok(())
     }
 
-    /// 10: each node has a lease and nobody else; no renewal, and nothing that a node said of its disk, is from the future.
+    /// 10: nodes and lease records correspond one to one. No renewal or disk mark is from the future.
     fn leases_are_of_nodes_and_not_from_the_future(&self) -> Checked {
         holds(10, self.nodes.leases.keys().eq(self.nodes.records.keys()), || "leases and nodes".to_owned())?;
         for (node, lease) in &self.nodes.leases {
@@ -215,7 +214,7 @@ impl State {
         Ok(())
     }
 
-    /// 11: who names a service address, and who holds it, are nodes.
+    /// 11: the home and the holder of a service address are existing nodes.
     fn addresses_are_of_nodes(&self) -> Checked {
         for (address, ServiceAddress { home, holder }) in &self.nodes.service_addresses {
             let known = self.nodes.records.contains_key(home) && self.nodes.records.contains_key(holder);
@@ -224,16 +223,16 @@ impl State {
         Ok(())
     }
 
-    /// 12: no two callers in queues have one place, and nobody is rung by queues for two of them.
+    /// 12: queue positions are unique, and no agent is offered two callers at once.
     fn nobody_is_offered_twice(&self) -> Checked {
         let (mut places, mut offers) = (BTreeSet::new(), BTreeSet::new());
         for call in self.calls.active.values() {
             let Some(queued) = &call.queued else { continue };
             let is_known = queued.place <= self.queues.last_position && places.insert(queued.place);
-            holds(12, is_known, || format!("place {} of call {}", queued.place, call.id))?;
+            holds(12, is_known, || format!("queue position {} of call {}", queued.place, call.id))?;
             let QueueStage::Offered(to) = &queued.stage else { continue };
             let fine = to.iter().all(|one| offers.insert((call.tenant, one)));
-            holds(12, fine, || format!("{to:?} are rung for call {} and another", call.id))?;
+            holds(12, fine, || format!("{to:?} are offered call {} and another call", call.id))?;
         }
         Ok(())
     }

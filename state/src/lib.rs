@@ -1,10 +1,27 @@
-//! The replicated state of a cluster: what every node agrees on.
+//! The replicated state machine of a cluster: the tables that every node agrees on, and the commands that change them.
 //!
-//! [`Batch`]es of [`Proposal`]s come out of the Raft log; [`State::apply`] turns each into an [`Outcome`]. It is
-//! total and deterministic: it refuses, it never fails, and it knows no clock, randomness, float or unordered map.
-//! Start reading at [`command`], then [`tables`], then [`apply`].
+//! Each Raft log entry is a [`Batch`] of [`Proposal`]s, and [`State::apply`] turns each proposal into an [`Outcome`].
+//! It is total and deterministic: it can refuse a command but never fails, and it uses no clock, randomness, float or
+//! unordered map. The crate does not depend on Raft, disks, sockets, actors or SIP messages.
 //!
-//! It must never know: Raft, disks, sockets, actors, SIP messages.
+//! Start reading at [`command`], then [`tables`], then [`apply`]. The results are in [`outcome`], [`event`] and
+//! [`archive`]. [`snapshot`], [`invariants`], [`bounds`] and [`ids`] serve all tables.
+//!
+//! Each subject has a module with its tables, resource types and command handlers:
+//!
+//! - [`nodes`]: members, leases, service addresses, cluster time, deduplication of commands
+//! - [`config`]: the resource model, configuration changes and the apply file
+//! - [`tenants`]: tenants, extensions, users, API tokens, desk phones, call forwarding and PINs
+//! - [`registrations`]: SIP bindings, subscriptions (BLF, MWI), failed authentications and bans
+//! - [`numbers`]: DIDs, country calling codes and number classes
+//! - [`trunks`]: SIP trunks, channel limits and carrier health
+//! - [`calls`]: active calls, legs, attempts, CDRs, failover, monitoring and scheduled calls
+//! - [`callflows`]: call flows (IVR) and their prompts
+//! - [`queues`]: call queues (ACD), agents and statistics
+//! - [`conferences`]: conference rooms and participants
+//! - [`recordings`]: call recording
+//! - [`messaging`]: voicemail, e-mail and instant messages
+//! - [`billing`]: rate decks, accounts, the ledger, invoices, fraud detection and CDR feeds
 
 pub mod apply;
 pub mod archive;
@@ -59,7 +76,7 @@ pub use registrations::{
     RefusedRow, Transport, UnbindReason,
 };
 pub use tables::State;
-/// Callflows are tried without a call by whoever has their tenant.
+/// Dry runs of a call flow, without a call.
 pub use tandem_callflow::simulation;
 pub use tenants::Guesses;
 pub use trunks::{Carried, Demotion, Service, Share, Shortcoming};

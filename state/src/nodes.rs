@@ -26,32 +26,32 @@ pub use record::{LeaseEnd, LeaseRecord, Mark, NodeRecord, Role, ServiceAddress, 
 pub struct NodeTables {
     /// Members and former members that still have calls or bindings.
     pub records: OrdMap<NodeId, NodeRecord>,
-    /// One for each node.
+    /// One record for each node.
     pub leases: OrdMap<NodeId, LeaseRecord>,
-    /// SIP addresses that outlive their nodes.
+    /// Floating SIP addresses, which move to another node when their holder fails.
     pub service_addresses: OrdMap<IpAddr, ServiceAddress>,
-    /// Outcomes per node, so that a retried command applies once.
+    /// Recent outcomes per node, so that a retried command applies only once.
     pub windows: OrdMap<NodeId, Window>,
-    /// Idempotency keys: of API clients for 24 h, of nodes for ten minutes.
+    /// Idempotency keys, kept for 24 h for API clients and for ten minutes for nodes.
     pub idempotency: OrdMap<(Principal, String), KeptReply>,
     /// Derived: idempotency keys by expiry, for `Tick`.
     pub key_expiries: OrdMap<(ClusterTime, Principal, String), ()>,
-    /// Derived: how many of the idempotency keys are of nodes.
+    /// Derived: the number of idempotency keys that belong to nodes.
     pub node_keys: usize,
-    /// Which cluster key seals; `None`: the one that `init` made. The keys themselves are never in the state.
+    /// The active cluster key; `None` means the one that `init` generated. Keys themselves are never in the state.
     pub cluster_key: Option<KeyId>,
     /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
     /// cluster publishes have them. Use [`State::node_name`].
     pub names: OrdMap<NodeId, String>,
 }
 
-/// The outcomes that one node may still ask for.
+/// The deduplication window of one node: the outcomes that it may still ask for by retrying.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Window {
     /// The latest incarnation seen.
     #[n(1)]
     pub incarnation: Incarnation,
-    /// Below this nothing is kept.
+    /// No outcome below this sequence number is kept.
     #[n(2)]
     pub low_water: u64,
     /// By sequence number.
@@ -59,16 +59,14 @@ pub struct Window {
     pub outcomes: OrdMap<u64, Outcome>,
 }
 
-/// A reply kept under an idempotency key.
+/// An outcome cached under an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct KeptReply {
     /// SHA-256 of the request.
     #[n(1)]
     pub body_hash: [u8; 32],
-    /// What it was answered.
     #[n(2)]
     pub outcome: Outcome,
-    /// Dropped then.
     #[n(3)]
     pub expires: ClusterTime,
 }
@@ -100,7 +98,7 @@ impl State {
         }
     }
 
-    /// Forgets a key whose time is over.
+    /// Removes an expired idempotency key.
     pub(crate) fn take_key(&mut self, (expires, principal, key): (ClusterTime, Principal, String)) {
         let of_node = usize::from(is_of_node(&principal));
         self.nodes.key_expiries.remove(&(expires, principal.clone(), key.clone()));

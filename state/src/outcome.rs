@@ -1,4 +1,4 @@
-//! What `apply` answers.
+//! The results of `apply`: replies and refusals.
 
 use tandem_encoding::Record;
 
@@ -14,41 +14,40 @@ pub struct Applied {
     pub outcomes: Vec<Outcome>,
     /// All events of the entry, in order.
     pub events: Vec<Event>,
-    /// Facts for the archive, in order: CDRs, events, audit.
+    /// The entry's archive records, in order: CDRs, events, audit records and ledger entries.
     pub archive: Vec<Archived>,
 }
 
-/// The answer to one proposal; kept in the outcome window, so that a retry gets the same one.
+/// The result of one proposal. It is cached in the deduplication window, so that a retry gets the same one.
 pub type Outcome = Result<Reply, Refusal>;
 
-/// What a command that was carried out answers.
+/// The reply to a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Reply {
-    /// Nothing to add.
     #[n(1)]
     Done,
     /// The binding's new revision.
     #[n(2)]
     Bound(#[n(1)] Revision),
-    /// The call's ownership.
+    /// The new call's epoch.
     #[n(3)]
     Created(#[n(1)] CallEpoch),
-    /// How many CDRs were written.
+    /// The number of CDRs written.
     #[n(4)]
     Ended(#[n(1)] u32),
-    /// The names of what was changed by `Configure`, in order; empty when everything was so already.
+    /// The names of the resources that `Configure` changed, in order; empty if nothing changed.
     #[n(5)]
     Configured(#[n(1)] Vec<String>),
-    /// The number of the ledger's new entry, and what there is since then.
+    /// The number of the new ledger entry, and the resulting balance.
     #[n(6, since = 2)]
     Entered(#[n(1)] u64, #[n(2)] Money),
 }
 
-/// Why a command was not carried out. A value, not an error.
+/// The reason why a command was not applied. It is a value, not an error.
 #[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
 pub enum Refusal {
-    /// The request is older than the window of outcomes: its first try may or may not have applied.
-    #[error("the outcome of this request is no longer kept")]
+    /// The request is older than the deduplication window, so its first try may or may not have been applied.
+    #[error("the request is too old to retry; it may or may not have been applied")]
     #[n(1)]
     OutcomeForgotten,
     /// A later incarnation of the proposing node is known.
@@ -56,10 +55,9 @@ pub enum Refusal {
     #[n(2)]
     StaleIncarnation,
     /// The node's lease ended.
-    #[error("the node's epoch is {current}")]
+    #[error("stale node epoch; the current epoch is {current}")]
     #[n(3)]
     StaleNodeEpoch {
-        /// What it is now.
         #[n(1)]
         current: NodeEpoch,
     },
@@ -67,164 +65,149 @@ pub enum Refusal {
     #[error("the call is owned by node {owner} under epoch {epoch}")]
     #[n(4)]
     StaleCallEpoch {
-        /// Who has it now.
+        /// The current owner.
         #[n(1)]
         owner: NodeId,
-        /// Under which ownership.
+        /// The current call epoch.
         #[n(2)]
         epoch: CallEpoch,
     },
-    /// The binding is newer.
-    #[error("the binding has revision {current}")]
+    /// The binding has changed since the proposer read it.
+    #[error("the binding has changed; its current revision is {current}")]
     #[n(5)]
     StaleRevision {
-        /// What it is now.
         #[n(1)]
         current: Revision,
     },
-    /// Same Call-ID, CSeq not higher (RFC 3261 section 10.3).
+    /// The Call-ID is the same, and the CSeq is not higher (RFC 3261 section 10.3).
     #[error("the REGISTER is out of order")]
     #[n(6)]
     OutOfOrder,
-    /// Rules that are not in force yet.
+    /// The command needs a higher state machine version. The golden replay files contain this message.
     #[error("needs apply version {needs}, in force is {current}")]
     #[n(7)]
     NotInForce {
-        /// What the command needs.
         #[n(1)]
         needs: u16,
-        /// What holds.
         #[n(2)]
         current: u16,
     },
-    /// No such tenant.
     #[error("no tenant {0}")]
     #[n(8)]
     NoTenant(#[n(1)] String),
-    /// No such extension.
     #[error("no extension {0}")]
     #[n(9)]
     NoExtension(#[n(1)] String),
-    /// No such resource of this tenant, such as `number acme/+44`.
+    /// The named resource does not exist, such as `number acme/+44`.
     #[error("no {0}")]
     #[n(10)]
     NoSuch(#[n(1)] String),
-    /// No such binding.
     #[error("no such binding")]
     #[n(11)]
     NoBinding,
-    /// No such call (or it has ended).
+    /// The call does not exist, or has ended.
     #[error("no such call")]
     #[n(12)]
     NoCall,
-    /// A leg, call or node id is taken.
-    #[error("{0} exists already")]
+    /// A leg, call or node ID is already in use.
+    #[error("{0} already exists")]
     #[n(13)]
     Exists(#[n(1)] String),
-    /// A domain, number or name belongs to somebody else.
+    /// A domain, number or name belongs to another owner.
     #[error("{what} belongs to {owner}")]
     #[n(14)]
     Taken {
-        /// What.
         #[n(1)]
         what: String,
-        /// Whose.
         #[n(2)]
         owner: String,
     },
-    /// A limit of the tenant.
+    /// A tenant limit or a size limit of the state is reached.
     #[error("the limit of {limit} {name} is reached")]
     #[n(15)]
     LimitReached {
-        /// Such as `calls`.
+        /// The limit's name, such as `calls`.
         #[n(1)]
         name: String,
-        /// Its value.
         #[n(2)]
         limit: u32,
     },
-    /// It has calls up.
-    #[error("{0} has calls up")]
+    /// The named resource has active calls.
+    #[error("{0} has active calls")]
     #[n(16)]
     Busy(#[n(1)] String),
-    /// A value is not acceptable.
+    /// A field has an invalid value.
     #[error("{field}: {why}")]
     #[n(17)]
     Invalid {
-        /// Where.
         #[n(1)]
         field: String,
-        /// Why.
         #[n(2)]
         why: String,
     },
-    /// The idempotency key was used with another request.
-    #[error("the idempotency key was used with another request")]
+    #[error("the idempotency key was already used with a different request")]
     #[n(18)]
     KeyReused,
-    /// The node's lease was not renewed under this epoch yet.
+    /// The node has not acquired a lease under this epoch yet.
     #[error("the node holds no lease under epoch {epoch}")]
     #[n(19)]
     NoLease {
-        /// The epoch of its next one.
+        /// The epoch of the node's next lease.
         #[n(1)]
         epoch: NodeEpoch,
     },
-    /// A later attempt renewed the lease already.
-    #[error("attempt {last} has renewed the lease")]
+    /// The same or a later attempt has already renewed the lease.
+    #[error("attempt {last} has already renewed the lease")]
     #[n(20)]
     StaleAttempt {
-        /// That one.
         #[n(1)]
         last: u64,
     },
-    /// The lease is younger than the proposer knew.
+    /// The lease was renewed after the renewal that the proposer saw.
     #[error("the lease was renewed at position {last_renewal}")]
     #[n(21)]
     LeaseRenewed {
-        /// Its last renewal.
         #[n(1)]
         last_renewal: u64,
     },
-    /// A release that can't follow the rules in force.
+    /// The starting node's release does not support the active state machine version.
     #[error(
-        "apply version {in_force} is in force, and this release follows {newest} at most: install a newer one"
+        "cluster has state machine version {in_force}, but this release supports at most {newest}: install a newer one"
     )]
     #[n(22)]
     TooOld {
-        /// What holds.
+        /// The active version.
         #[n(1)]
         in_force: u16,
-        /// What the starting node can follow.
+        /// The highest version that the starting node supports.
         #[n(2)]
         newest: u16,
     },
-    /// The cluster key was changed by somebody else meanwhile.
-    #[error("the cluster key was changed by somebody else meanwhile")]
+    #[error("the cluster key was changed by a concurrent request")]
     #[n(23)]
     StaleClusterKey {
-        /// Which one seals now.
+        /// The active key.
         #[n(1)]
         current: Option<KeyId>,
     },
-    /// The tenant's account can't pay the call.
-    #[error("the account can't pay it")]
+    /// The tenant's account cannot pay for the call.
+    #[error("the account has insufficient credit")]
     #[n(24, since = 2)]
     NoCredit,
-    /// The tenant or extension may spend no more now.
+    /// The tenant or the extension has reached a spend limit.
     #[error("the {0} spend limit is reached")]
     #[n(25, since = 2)]
     SpendLimit(#[n(1)] String),
-    /// Numbers of that kind are not for this tenant.
-    #[error("the tenant may not call numbers of this kind: {0}")]
+    /// The tenant may not call this number class.
+    #[error("the tenant may not call this number class: {0}")]
     #[n(26, since = 2)]
     ClassNotAllowed(#[n(1)] String),
-    /// Somebody has to lift its block first.
+    /// Fraud detection has blocked the extension, until the block is lifted.
     #[error("extension {0} is blocked")]
     #[n(27, since = 2)]
     ExtensionBlocked(#[n(1)] String),
-    /// Another carrier may take the call.
-    #[error("all channels of trunk {0} are taken")]
+    /// The trunk has no free channel. Another trunk may take the call.
+    #[error("all channels of trunk {0} are in use")]
     #[n(28, since = 2)]
     TrunkFull(#[n(1)] String),
 }

@@ -23,11 +23,11 @@ pub struct RegistrationTables {
     pub bindings: OrdMap<BindingRow, Binding>,
     /// Derived: bindings by coarse expiry, for `Tick`.
     pub expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
-    /// Derived: how many bindings have their flow through each node.
+    /// Derived: the number of bindings whose flow goes through each node.
     pub per_node: OrdMap<NodeId, u32>,
-    /// Phones that were refused lately.
+    /// Recent failed authentications, by source address and user.
     pub failures: OrdMap<RefusedRow, Refused>,
-    /// Hosts that tried passwords lately.
+    /// Hosts with recent failed logins, including banned hosts.
     pub failing_hosts: OrdMap<IpAddr, Guesser>,
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn expiry(row: &BindingRow, expires: ClusterTime) -> (ClusterTime, Te
 }
 
 impl State {
-    /// Whether a host tried too many passwords.
+    /// Whether a host is banned for too many failed logins.
     pub fn is_banned(&self, host: IpAddr, now: ClusterTime) -> bool {
         self.registrations
             .failing_hosts
@@ -47,7 +47,7 @@ impl State {
             .is_some_and(|guesser| guesser.banned_until > now)
     }
 
-    /// The node that a flow leads through now: datagrams to a service address reach whoever holds that.
+    /// The node that currently serves a flow. UDP datagrams to a service address reach the address's holder.
     pub fn holder_of(&self, flow: &Flow) -> NodeId {
         let address = (flow.transport == Transport::Udp)
             .then(|| self.nodes.service_addresses.get(&flow.local.ip()))
@@ -55,7 +55,7 @@ impl State {
         address.map_or(flow.node, |address| address.holder)
     }
 
-    /// How many bindings have their flow through a node.
+    /// The number of bindings whose flow goes through a node.
     pub fn held_by(&self, node: NodeId) -> u32 {
         self.registrations.per_node.get(&node).copied().unwrap_or(0)
     }
@@ -105,7 +105,7 @@ impl State {
         }
     }
 
-    /// Each flow is counted at the node that it leads through.
+    /// Recounts the bindings per node, by the current holder of each flow.
     pub(crate) fn recount_held(&mut self) {
         self.registrations.per_node = OrdMap::new();
         for binding in self.registrations.bindings.clone().values() {

@@ -1,9 +1,9 @@
-//! The state as bytes.
+//! Encodes, decodes and hashes snapshots of the state.
 //!
-//! A snapshot is the magic, the layout's number (2 bytes, big endian), the SHA-256 of the body (which is
-//! [`State::hash`] too) and the body: the [`Head`], then the tables' rows, each behind its table's number. An empty table
-//! writes nothing, and fields that begin with later rules than those in force have their defaults: so a member of an older
-//! release reads it, and takes the same hash of it, until the rules are raised.
+//! A snapshot consists of the magic, the layout number (2 bytes, big endian), the SHA-256 of the body (which is also
+//! [`State::hash`]) and the body. The body is the [`Head`], then the rows, each prefixed with its table's number. An
+//! empty table writes nothing, and fields of versions above the active state machine version have their defaults. So
+//! until the version is raised, an older release can read the snapshot and computes the same hash.
 
 use std::io::{BufWriter, Write};
 
@@ -18,27 +18,27 @@ use crate::tables::State;
 const MAGIC: &[u8; 8] = b"TANDEMST";
 const LAYOUT: u16 = 1;
 
-/// Why a snapshot can't be read.
+/// The reason why a snapshot cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotError {
-    /// Written by a later release.
-    #[error("snapshot layout {0} is newer than this release knows")]
+    /// A later release wrote the snapshot.
+    #[error("snapshot layout {0} is newer than this release supports")]
     UnknownLayout(u16),
-    /// Of rules that only a later release knows.
-    #[error("the snapshot is of apply version {0}, which is newer than this release knows")]
+    /// The snapshot's state machine version needs a later release.
+    #[error("the snapshot has state machine version {0}, which is newer than this release supports")]
     UnknownRules(u16),
-    /// Written by a later release.
-    #[error("the snapshot has a table {0}, which this release does not know: install a newer one")]
+    /// A later release wrote the snapshot.
+    #[error("the snapshot has table {0}, which this release does not support: install a newer one")]
     UnknownTable(u64),
-    /// Its rows can't be read, or are of a later release.
-    #[error("the snapshot can't be read: {0}")]
+    /// A row cannot be decoded, or comes from a later release.
+    #[error("cannot read the snapshot: {0}")]
     Unreadable(#[from] Unreadable),
-    /// Its bytes make no sense.
+    /// The snapshot is corrupt.
     #[error("the snapshot is damaged: {0}")]
     Damaged(String),
 }
 
-/// What is no table.
+/// The scalar fields of the state, which precede the tables.
 #[derive(Record)]
 struct Head {
     #[n(1)]
@@ -55,7 +55,7 @@ struct Head {
     last_place: u64,
 }
 
-/// The tables that are not derived, each with its number.
+/// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
 macro_rules! tables {
     ($($number:literal $($table:ident).+,)*) => {
         fn write_tables(state: &State, to: &mut Rows<impl Write>) -> std::io::Result<()> {
@@ -93,7 +93,7 @@ tables! {
     18 recordings.daily_ms,
 }
 
-/// The tables of resources have the numbers of their nouns behind this.
+/// A resource table's number is this offset plus the number of its resource type.
 const RESOURCES: u64 = 100;
 
 macro_rules! resources {
@@ -115,14 +115,13 @@ macro_rules! resources {
 crate::for_each_resource!(resources);
 
 impl State {
-    /// The state as a snapshot.
     pub fn encode_snapshot(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        self.write_snapshot(&mut bytes).expect("memory takes all bytes");
+        self.write_snapshot(&mut bytes).expect("writing to a Vec cannot fail");
         bytes
     }
 
-    /// Writes a snapshot row by row, without ever having all of it in memory.
+    /// Streams a snapshot row by row, without buffering all of it in memory.
     pub fn write_snapshot(&self, mut to: impl Write) -> std::io::Result<()> {
         to.write_all(MAGIC)?;
         to.write_all(&LAYOUT.to_be_bytes())?;
@@ -131,11 +130,11 @@ impl State {
         to.flush()
     }
 
-    /// SHA-256 over the state (derived tables left out): equal on all nodes at one log position.
+    /// The SHA-256 of the state without its derived tables. It is equal on all nodes at the same log position.
     pub fn hash(&self) -> [u8; 32] {
         let mut hasher = BufWriter::with_capacity(16 * 1024, Hashing(Sha256::new()));
-        self.write_body(&mut hasher).expect("a hasher takes all bytes");
-        hasher.into_inner().expect("a hasher takes all bytes").0.finalize().into()
+        self.write_body(&mut hasher).expect("writing to a hasher cannot fail");
+        hasher.into_inner().expect("writing to a hasher cannot fail").0.finalize().into()
     }
 
     fn write_body(&self, to: impl Write) -> std::io::Result<()> {
@@ -153,29 +152,29 @@ impl State {
         write_resources(&self.config, &mut rows)
     }
 
-    /// The state of a snapshot, as a process reads it that follows the rules up to `newest`. Derived tables are rebuilt and
-    /// the invariants checked.
+    /// Decodes a snapshot for a process that supports state machine versions up to `newest`. Rebuilds the derived
+    /// tables and checks the invariants.
     pub fn decode_snapshot(bytes: &[u8], newest: Rules) -> Result<State, SnapshotError> {
         let damaged = |why: &str| SnapshotError::Damaged(why.to_owned());
         let (magic, rest) = bytes.split_first_chunk::<8>().ok_or_else(|| damaged("it is too short"))?;
         if magic != MAGIC {
-            return Err(damaged("it is no snapshot"));
+            return Err(damaged("it does not start with the snapshot magic"));
         }
         let (layout, rest) = rest.split_first_chunk::<2>().ok_or_else(|| damaged("it is too short"))?;
         let (hash, body) = rest.split_first_chunk::<32>().ok_or_else(|| damaged("it is too short"))?;
         match u16::from_be_bytes(*layout) {
             LAYOUT => {}
-            0 => return Err(damaged("there is no layout 0")),
+            0 => return Err(damaged("layout 0 is invalid")),
             later => return Err(SnapshotError::UnknownLayout(later)),
         }
         if Sha256::digest(body).as_slice() != hash {
-            return Err(damaged("its checksum is wrong"));
+            return Err(damaged("checksum mismatch"));
         }
         decode_body(body, newest)
     }
 }
 
-/// Rows on their way out; the buffer serves all of them.
+/// Writes rows through one reused buffer.
 struct Rows<W> {
     to: W,
     row: Vec<u8>,
@@ -232,7 +231,7 @@ fn read_into<K: Record + Ord + Clone, V: Record + Clone>(
     Ok(())
 }
 
-/// Hashes what is written to it.
+/// A writer that hashes its input.
 #[derive(Debug)]
 struct Hashing(Sha256);
 
@@ -347,7 +346,7 @@ mod tests {
             let place = at % body.len();
             body[place] = with;
             let cut = body[..cut % body.len()].to_vec();
-            // What ends between two rows is found by the checksum alone.
+            // Only the checksum detects a truncation between two rows.
             for state in [body, cut].iter().filter_map(|body| decode_body(body, NEWEST).ok()) {
                 proptest::prop_assert_eq!(state.check_invariants(), Ok(()));
             }

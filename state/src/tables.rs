@@ -1,4 +1,5 @@
-//! The tables. Cloning a [`State`] is O(1) (structural sharing), so readers get immutable snapshots.
+//! [`State`], the root of all replicated tables. Cloning it is O(1) (structural sharing), so readers get immutable
+//! views.
 
 mod derived;
 
@@ -17,9 +18,9 @@ use crate::registrations::RegistrationTables;
 use crate::tenants::TenantTables;
 use crate::trunks::TrunkTables;
 
-/// The rules that hold in a new cluster.
+/// The state machine version of a new cluster.
 pub const FIRST_APPLY_VERSION: u16 = 1;
-/// The newest rules of this release. What is new in each is said where it is: `#[n(…, since = …)]`.
+/// The newest state machine version of this release. `#[n(…, since = …)]` marks the additions of each version.
 pub const NEWEST_APPLY_VERSION: u16 = 2;
 
 /// Everything that the cluster agrees on, as of one log position.
@@ -71,12 +72,13 @@ impl Default for State {
 }
 
 impl State {
-    /// Whether this release knows the rules in force. One that does not would come to another state than the others.
+    /// Whether this release supports the active state machine version. If not, its state would diverge from the other
+    /// nodes'.
     pub fn knows_its_rules(&self) -> bool {
         self.apply_version <= NEWEST_APPLY_VERSION
     }
 
-    /// How many rows its larger tables have together.
+    /// The total number of rows in the larger tables.
     pub(crate) fn rows(&self) -> usize {
         let outcomes: usize = self.nodes.windows.values().map(|window| window.outcomes.len()).sum();
         self.config.len() + self.registrations.bindings.len() + self.calls.active.len() + outcomes

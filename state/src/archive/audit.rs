@@ -1,4 +1,4 @@
-//! Actions that change nothing in the state and are written down all the same.
+//! Writes audit records for actions that do not change the state.
 
 use crate::apply::{Effect, Step};
 use crate::bounds::{ACTION_MAX, some_at_most};

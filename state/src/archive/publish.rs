@@ -1,4 +1,4 @@
-//! Effects become events with ids, and archive records with their place and hash chain.
+//! Turns a command's effects into events with IDs, and into archive records with sequence numbers and a hash chain.
 
 use crate::apply::Effect;
 use crate::archive::{ArchiveRecord, Archived, AuditRecord, Fact, Stream};
@@ -29,7 +29,7 @@ impl State {
         }
     }
 
-    /// Gives a fact its place in its stream.
+    /// Gives a record the next sequence number of its stream, and advances the hash chain.
     fn append(&mut self, stream: Stream, fact: Fact) -> Archived {
         let head = self.streams.get(&stream).copied().unwrap_or_default();
         let record = ArchiveRecord { stream, seq: head.count, position: self.position, fact };

@@ -1,4 +1,5 @@
-//! Which cluster key seals. The key itself is never here: members hand it to each other before it is named.
+//! Cluster key rotation. The state holds only the active key's ID: members distribute the key itself before they
+//! activate it.
 
 use crate::apply::{Effect, Step};
 use crate::ids::KeyId;

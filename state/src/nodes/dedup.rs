@@ -1,4 +1,4 @@
-//! Applied once: the window of outcomes that each node may still ask for.
+//! Deduplicates retried proposals, by a window of recent outcomes for each node.
 
 use crate::bounds::{OUTCOMES_MAX, WINDOWS_MAX};
 use crate::command::Origin;
@@ -8,8 +8,8 @@ use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
 
 impl State {
-    /// Whether a proposal is new (`None`), or was answered before. Refuses those of an ended incarnation and those
-    /// below the window.
+    /// Returns the cached outcome of a retry, or `None` for a new proposal. Refuses proposals of an old incarnation and
+    /// those below the window.
     pub(crate) fn admit(&mut self, origin: &Origin) -> Result<Option<Outcome>, Refusal> {
         if !self.nodes.windows.contains_key(&origin.node) && self.nodes.windows.len() >= WINDOWS_MAX {
             let limit = u32::try_from(WINDOWS_MAX).unwrap_or(u32::MAX);
@@ -22,7 +22,7 @@ impl State {
         if origin.incarnation > window.incarnation {
             *window = Window { incarnation: origin.incarnation, ..Window::default() };
         }
-        // A node can't have an answer to what it is only asking, so no mark is above its own proposal.
+        // The node cannot have this proposal's outcome yet, so the low-water mark is capped at its sequence number.
         window.trim(origin.low_water.min(origin.seq));
         if origin.seq < window.low_water {
             return Err(Refusal::OutcomeForgotten);
@@ -30,7 +30,7 @@ impl State {
         Ok(window.outcomes.get(&origin.seq).cloned())
     }
 
-    /// Remembers an outcome, unless the node was removed by this very proposal.
+    /// Caches an outcome, unless this proposal removed the proposing node.
     pub(crate) fn keep_outcome(&mut self, origin: &Origin, outcome: &Outcome) {
         let Some(window) = self.nodes.windows.get_mut(&origin.node) else { return };
         if window.incarnation != origin.incarnation {
@@ -44,7 +44,7 @@ impl State {
         }
     }
 
-    /// From now on nothing of this node is taken any more, whatever its incarnation.
+    /// Makes the window refuse all further proposals of the node, in any incarnation.
     pub(crate) fn close_window(&mut self, node: NodeId) {
         self.nodes.windows.insert(node, Window { incarnation: Incarnation(u64::MAX), ..Window::default() });
     }

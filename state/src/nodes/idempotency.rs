@@ -1,8 +1,8 @@
-//! Replicated idempotency keys: an API client that asks again, on any node, gets the same reply.
+//! Replicated idempotency keys: an API client that retries, on any node, gets the same reply.
 //!
-//! Nodes have keys too, for commands that leave no row to tell a repeat from. What phones make nodes do must not take the
-//! room of API clients: keys of nodes have a bound of their own, and past it a command is carried out and its
-//! key not kept, for a CDR that may come twice is better than one that is lost.
+//! Nodes use keys too, for commands that leave no row by which to detect a repeat. SIP traffic must not crowd out API
+//! clients, so the keys of nodes have their own limit. Beyond it, a command is applied but its key is not stored: a
+//! duplicate CDR is better than a lost one.
 
 use crate::apply::Step;
 use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, some_at_most};
@@ -12,7 +12,7 @@ use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
 
 impl State {
-    /// Dispatches a command, unless its key was answered before.
+    /// Dispatches a command, unless its idempotency key has a cached outcome.
     pub(crate) fn once_per_key(&mut self, step: &mut Step<'_>, proposal: &Proposal) -> Outcome {
         let Some(key) = &proposal.idempotency else { return self.dispatch(step, &proposal.command) };
         some_at_most("idempotency_key", &key.key, 255)?;
@@ -33,7 +33,7 @@ impl State {
         outcome
     }
 
-    /// How long a new key is kept; `None` for not at all.
+    /// The lifetime of a new key in milliseconds, or `None` if it is not stored.
     fn room_for_key(&self, principal: &Principal) -> Result<Option<u64>, Refusal> {
         if is_of_node(principal) {
             return Ok((self.nodes.node_keys < NODE_KEYS_MAX).then_some(NODE_KEY_KEPT_MS));
@@ -103,14 +103,14 @@ mod tests {
         }
     }
 
-    /// A node's proposal with a key.
+    /// A node's proposal with an idempotency key.
     fn of_node(seq: u64, key: &str) -> Proposal {
         let mut proposal = propose(1, seq, refuse_call(u128::from(seq), Cause::Busy));
         proposal.idempotency = Some(IdempotencyKey { key: key.into(), body_hash: [0; 32] });
         proposal
     }
 
-    /// [`started`], with as many keys of node 9 as it may keep.
+    /// Like [`started`], but keys of node 9 fill the limit for nodes.
     fn full_of_nodes_keys() -> State {
         let mut state = started();
         let kept =

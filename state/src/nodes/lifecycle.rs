@@ -1,7 +1,8 @@
-//! Nodes start and are taken out.
+//! Node start and removal.
 //!
-//! A higher incarnation proves that the former process is gone: its lease ends, and with it the connections that it held;
-//! its calls go on elsewhere ([`crate::calls::failover`]). Its UDP bindings stay, for the address is the same.
+//! A higher incarnation proves that the former process is gone. Its lease ends, its connection-oriented bindings are
+//! removed, and its calls fail over ([`crate::calls::failover`]). Its UDP bindings stay, because the node's address is
+//! unchanged.
 
 use crate::apply::Step;
 use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, invalid, some_at_most};
@@ -51,7 +52,7 @@ impl State {
         }
         let at = self.lost_at(step, node);
         self.lose(step, node, at, false, |_| true);
-        // Nobody is there who could take what waits.
+        // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
         self.forget_addresses(node);
         self.nodes.records.remove(&node);
@@ -61,8 +62,8 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Moves or ends all calls of a node that is lost since `at`, and ends those of its bindings whose flow `is_lost`.
-    /// `is_proven`: its process has ended.
+    /// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes its
+    /// bindings whose flow `is_lost`. `exit_confirmed` means that its process is known to have exited.
     pub(crate) fn lose(
         &mut self,
         step: &mut Step<'_>,
@@ -77,7 +78,7 @@ impl State {
         self.remove_bindings(step, UnbindReason::ConnectionLost, lost);
     }
 
-    /// Removes the bindings that `is_lost` names, wherever they are. Walks the whole table.
+    /// Removes all bindings that match `is_lost`. Scans the whole table.
     fn remove_bindings(
         &mut self,
         step: &mut Step<'_>,

@@ -5,61 +5,57 @@ use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, Incarnation, NodeEpoch, NodeId};
 
-/// May a node, or a site, be called this? By its config and by an invitation, that is; records of older clusters may have more.
+/// Whether a node or site name is valid in a configuration file or an invitation. The records of older clusters may
+/// contain other characters.
 pub fn is_node_name(text: &str) -> bool {
     let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     (1..=63).contains(&text.len()) && text.bytes().all(plain)
 }
 
-/// What the cluster knows of a node.
+/// The replicated record of a cluster member.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NodeRecord {
-    /// Its identity.
     #[n(1)]
     pub id: NodeId,
-    /// Its name, unique in the cluster.
+    /// Unique in the cluster.
     #[n(2)]
     pub name: String,
-    /// The site it stands in.
     #[n(3)]
     pub site: String,
-    /// What it does.
     #[n(4)]
     pub role: Role,
-    /// Its process's count.
     #[n(5)]
     pub incarnation: Incarnation,
-    /// Its lease's count.
     #[n(6)]
     pub epoch: NodeEpoch,
     /// Node-to-node address, `host:port`.
     #[n(7)]
     pub cluster_address: String,
-    /// The host that phones are told, without a port.
+    /// The host that the node advertises in SIP, without a port.
     #[n(8)]
     pub sip_advertise: String,
     /// The base URL of its HTTP API.
     #[n(9)]
     pub api_url: String,
-    /// The release it runs.
+    /// The release that the node runs.
     #[n(10)]
     pub version: String,
-    /// The highest rules it can follow.
+    /// The highest state machine version that the node supports.
     #[n(11)]
     pub apply_version: u16,
-    /// It is to be emptied and takes no new work; set by `Drain`, and over with the node's next process.
+    /// The node takes no new work and moves its calls away. Set by `Drain`, and cleared by a restart.
     #[n(12)]
     pub draining: bool,
-    /// What for, in an operator's words.
+    /// The operator's reason for draining.
     #[n(13, since = 2)]
     pub drain_reason: String,
 }
 
-/// What a node does in the cluster.
+/// A node's role in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// Everything.
+    /// Replicates, votes and handles calls.
     #[n(1)]
     Full,
     /// A full replica without SIP, RTP and calls.
@@ -67,79 +63,80 @@ pub enum Role {
     Witness,
 }
 
-/// A node's SIP address that phones know and that outlives it: another node of its site holds it while it can't.
+/// A floating SIP address. While its home node is unavailable, another node of the same site holds it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct ServiceAddress {
-    /// The node whose config names it.
+    /// The node that configures the address.
     #[n(1)]
     pub home: NodeId,
-    /// Who holds it now, or did last.
+    /// The current or most recent holder.
     #[n(2)]
     pub holder: NodeId,
 }
 
-/// What the log says of a node's lease.
+/// The replicated state of a node's lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct LeaseRecord {
-    /// It was renewed under the node's present epoch, and has not ended.
+    /// The lease was renewed under the node's current epoch, and has not ended.
     #[n(1)]
     pub stands: bool,
     /// The log position of the last renewal.
     #[n(2)]
     pub last_renewal: u64,
-    /// The node's attempt that this was; 0 before the first of its incarnation.
+    /// The attempt number of the last renewal; 0 before the first of an incarnation.
     #[n(3)]
     pub attempt: u64,
-    /// When, in cluster time.
+    /// The time of the last renewal.
     #[n(4)]
     pub renewed: ClusterTime,
-    /// How long the node counts it, from before it sent the attempt.
+    /// The lease's length, which the node counts from just before it sent the attempt.
     #[n(5)]
     pub lease_ms: u64,
-    /// How far the node's disk was then, by its own word; it outlives the lease.
+    /// The disk progress that the node reported with the last renewal. It outlives the lease.
     #[n(6)]
     pub mark: Mark,
 }
 
 impl LeaseRecord {
-    /// When it ends, or ended, if nobody renews it.
+    /// The time at which the lease ends, or ended, without another renewal.
     pub fn end(&self) -> ClusterTime {
         self.renewed.plus_ms(self.lease_ms)
     }
 }
 
-/// How far a node's disk was at its last renewal. A process of it that begins with less has lost what it had written: its
-/// data directory is an older copy.
+/// A node's disk progress at its last renewal. A process that starts with less has lost writes: its data directory is
+/// an older copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Mark {
-    /// In which incarnation it was said.
+    /// The incarnation that reported the mark.
     #[n(1)]
     pub incarnation: Incarnation,
-    /// A number that the process drew when it began: a restored directory can come to the same incarnation once more.
+    /// A random number that the process generated at start, because a restored directory can reach the same incarnation
+    /// again.
     #[n(2)]
     pub process: u64,
-    /// Raft's term of the last durable log entry; the vote is no older.
+    /// The Raft term of the last durable log entry; the stored vote is at least as recent.
     #[n(3)]
     pub term: u64,
-    /// Up to this log position what is applied is durable.
+    /// The applied state is durable up to this log position.
     #[n(4)]
     pub position: u64,
 }
 
-/// Why a lease ended.
+/// The reason why a lease ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LeaseEnd {
-    /// It was not renewed.
+    /// The lease was not renewed.
     #[n(1)]
     Expired,
-    /// The node took its leave.
+    /// The node shut down cleanly.
     #[n(2)]
     Goodbye,
-    /// Its process started anew.
+    /// The node's process restarted.
     #[n(3)]
     Restarted,
-    /// A member had proof that its process ended.
+    /// A member had proof that the node's process exited.
     #[n(4)]
     Died,
 }

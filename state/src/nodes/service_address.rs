@@ -1,6 +1,8 @@
-//! Service addresses: when a node is lost, another one of its site that has such addresses itself holds its own too, by the entry that
-//! ends the lease. So what phones behind translators know of their node stays true, and no binding is rewritten. A node that was emptied
-//! gives them up when it is told once more that it is to be.
+//! Service addresses: floating SIP IPs that fail over within a site.
+//!
+//! The log entry that ends a node's lease also gives its addresses to another node of the site that has service
+//! addresses itself. The NAT mappings of phones therefore stay valid, and no binding is rewritten. A draining node
+//! gives up its addresses on a `Drain` that arrives when it has no calls.
 
 use std::net::IpAddr;
 
@@ -54,8 +56,7 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// A node that is to be emptied, and has no calls any more, needs no address: phones go on at a node that takes calls, if its site has
-    /// one.
+    /// Moves the addresses of a drained node to a node of the same site that accepts calls, if there is one.
     pub(crate) fn leave_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
         if !self.is_emptied(node) {
             return;
@@ -71,7 +72,7 @@ impl State {
         }
     }
 
-    /// A node has its own addresses again, unless it is emptied and another one holds them.
+    /// Returns a node's own addresses to it, unless it is drained and a live node holds them.
     pub(crate) fn return_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
         for address in self.addresses_where(|_, known| known.home == node) {
             let holder = self.nodes.service_addresses.get(&address).map(|known| known.holder);
@@ -87,7 +88,8 @@ impl State {
         is_draining && !self.calls.active.values().any(|call| call.owner == node)
     }
 
-    /// What a node that is lost held goes to another one. Where its site has none, it waits for the next that serves phones.
+    /// Fails over the addresses that a lost node held. If the site has no candidate, they wait for the next node that
+    /// starts serving.
     pub(crate) fn lose_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
         let held = self.addresses_where(|_, known| known.holder == node);
         for address in &held {
@@ -100,7 +102,7 @@ impl State {
         }
     }
 
-    /// A node is taken out, and its addresses with it. What it held of others goes back to them.
+    /// Deletes the addresses of a removed node, and returns those that it held for others to their homes.
     pub(crate) fn forget_addresses(&mut self, node: NodeId) {
         for address in self.addresses_where(|_, known| known.home == node) {
             self.nodes.service_addresses.remove(&address);
@@ -113,8 +115,8 @@ impl State {
         self.recount_held();
     }
 
-    /// Of the nodes that may act, of the address's own site, that have such addresses themselves: one that is not being emptied, with
-    /// the fewest.
+    /// Selects the next holder among the live nodes of the address's site that have service addresses. Prefers a node
+    /// that is not draining, then the home node, then the node that holds the fewest.
     fn heir_of(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
         let home = self.nodes.service_addresses.get(&address)?.home;
         let can_hold = |node: NodeId| self.nodes.service_addresses.values().any(|known| known.home == node);
@@ -126,8 +128,8 @@ impl State {
         heirs.min_by_key(order).map(|record| record.id)
     }
 
-    /// Whether any other node could be given this address, were `holder` lost. If none could, `holder` may keep the
-    /// address without a lease.
+    /// Whether another node could take this address if `holder` were lost. If none could, `holder` may keep the address
+    /// without a lease.
     pub fn can_address_move(&self, address: IpAddr, holder: NodeId) -> bool {
         let Some(home) = self.nodes.service_addresses.get(&address).map(|known| known.home) else {
             return false;
@@ -179,7 +181,7 @@ mod tests {
         propose(node, seq, Command::ServePhones { node_epoch: NodeEpoch(epoch), addresses })
     }
 
-    /// Nodes 1 and 2 of one site, each with an address.
+    /// Nodes 1 and 2 in one site, each with a service address.
     fn serving() -> State {
         let mut state = started();
         state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
@@ -226,17 +228,17 @@ mod tests {
         };
         run(&mut state, propose(1, 76, create_call(1)));
         run(&mut state, drain(1, true));
-        assert_eq!(holders(&state), [1, 2], "a call's phones know it by this");
+        assert_eq!(holders(&state), [1, 2], "the phones of an active call use this address");
         run(&mut state, propose(1, 77, end_call(1, CallChange::default())));
-        assert_eq!(holders(&state), [1, 2], "its phones may not have heard yet who has it now");
+        assert_eq!(holders(&state), [1, 2], "the address moves only on the next Drain");
         assert_eq!(moves(&run(&mut state, drain(1, true))), [(ip(OWN[0]), 1, 2)]);
         run(&mut state, serve(1, 1, 78, &OWN[..1]));
-        assert_eq!(holders(&state), [2, 2], "it is emptied all the same");
+        assert_eq!(holders(&state), [2, 2], "the node is still drained");
         assert_eq!(moves(&run(&mut state, drain(1, false))), [(ip(OWN[0]), 2, 1)]);
 
         assert_eq!(moves(&run(&mut state, drain(1, true))), [(ip(OWN[0]), 1, 2)], "it has no calls");
         run(&mut state, drain(2, true));
-        assert_eq!(holders(&state), [2, 2], "nobody else of its site takes calls");
+        assert_eq!(holders(&state), [2, 2], "no other node of the site accepts calls");
     }
 
     #[test]
@@ -258,7 +260,7 @@ mod tests {
         let revision = state.registrations.bindings.values().next().unwrap().revision;
         assert!(
             run(&mut state, by_address(2, 2, Some(revision))).outcomes[0].is_ok(),
-            "its holder may change it"
+            "the address's holder may change the binding"
         );
     }
 
@@ -270,7 +272,7 @@ mod tests {
         let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert_eq!((moves(&ended), holders(&state)), (vec![], vec![1]), "node 2 has no [service]");
         let late = run(&mut state, serve(2, 1, 71, &OWN[1..]));
-        assert_eq!(moves(&late), [(ip(OWN[0]), 1, 2)], "what nobody holds is taken by the next");
+        assert_eq!(moves(&late), [(ip(OWN[0]), 1, 2)], "the next serving node takes an orphaned address");
 
         let mut state = serving();
         state.nodes.records.get_mut(&NodeId(2)).unwrap().site = "west".into();

@@ -1,4 +1,5 @@
-//! Cluster time passes: ticks expire rows, steps move it forward, and the rules in force are raised.
+//! Commands for cluster time and versions: `Tick` expires rows and runs timers, `StepTime` moves time forward, and
+//! `RaiseApplyVersion` raises the state machine version.
 
 use crate::apply::Step;
 use crate::bounds::EXPIRED_PER_TICK_MAX;

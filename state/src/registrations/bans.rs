@@ -1,4 +1,4 @@
-//! Phones that are refused, for whoever has to find out why; and the hosts of those that try passwords, which are banned at all nodes.
+//! Records failed SIP authentications for troubleshooting, and bans brute-forcing hosts on all nodes.
 
 use std::net::IpAddr;
 
@@ -12,7 +12,7 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::{Guesser, Refused, RefusedFor, RefusedPhone, RefusedRow};
 use crate::tables::State;
 
-/// What a minute is for [`GUESSES_MAX`].
+/// The window in which failed logins count towards [`FAILED_LOGINS_MAX`].
 const MINUTE_MS: u64 = 60_000;
 
 impl State {
@@ -82,7 +82,7 @@ impl State {
         }
     }
 
-    /// Makes room, for more than one: each time costs a look at all.
+    /// Evicts the oldest tenth of the rows at once, because each eviction scans the whole table.
     fn forget_oldest_refused(&mut self) {
         let mut all: Vec<(ClusterTime, RefusedRow)> =
             self.registrations.failures.iter().map(|(row, refused)| (refused.last, row.clone())).collect();
@@ -164,7 +164,7 @@ mod tests {
         let shown = state.registrations.failures.values().next().unwrap();
         assert_eq!((shown.phone.count, shown.since, shown.last), (4, ClusterTime(2_000), ClusterTime(5_000)));
         assert_eq!(shown.phone.user_agent.len(), USER_AGENT_MAX);
-        assert!(state.registrations.failing_hosts.is_empty(), "it guesses nothing");
+        assert!(state.registrations.failing_hosts.is_empty(), "an unknown domain is not a failed login");
         run_at(&mut state, 5_000 + REFUSED_KEPT_MS, propose(1, 900, Command::Tick));
         assert!(state.registrations.failures.is_empty());
     }
@@ -176,7 +176,7 @@ mod tests {
         let wrong = |count| vec![phone(7, "101@acme.example", RefusedFor::WrongPassword, count)];
         refuse(&mut state, 2_000, wrong(GUESSES_MAX - 1));
         refuse(&mut state, 63_000, wrong(GUESSES_MAX - 1));
-        assert!(!state.is_banned(host, state.time), "that was over two minutes");
+        assert!(!state.is_banned(host, state.time), "the failures were in different minutes");
         assert_eq!(refuse(&mut state, 64_000, wrong(1)), ["ban.added"]);
         assert!(state.is_banned(host, state.time) && !state.is_banned([192, 0, 2, 8].into(), state.time));
         let lift = |seq| propose(1, seq, Command::LiftBan { address: host });

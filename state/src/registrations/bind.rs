@@ -1,4 +1,4 @@
-//! Registrations: bindings come, change and go.
+//! Applies `Bind` and `Unbind`: adds, refreshes and removes the bindings of SIP registrations.
 
 use crate::apply::Step;
 use crate::bounds::*;
@@ -68,7 +68,7 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Removes a binding, if it is there, and says so.
+    /// Removes a binding, if it exists, and emits `registration.removed`.
     pub(crate) fn drop_binding(&mut self, step: &mut Step<'_>, row: &BindingRow, reason: UnbindReason) {
         if let Some(binding) = self.take_binding(row) {
             step.event(Some(row.0), EventKind::RegistrationRemoved(Box::new(binding), reason));
@@ -82,7 +82,8 @@ impl State {
         self.extension(tenant, number).map(drop).ok_or_else(|| Refusal::NoExtension(shown(number)))
     }
 
-    /// RFC 3261 section 10.3 first (asking again can't help), then whether the proposer knew the newest revision.
+    /// Checks the CSeq order (RFC 3261 section 10.3) first, because a retry cannot fix it. Then checks that the
+    /// proposer saw the latest revision.
     fn in_order(
         &self,
         former: Option<&Binding>,
@@ -90,7 +91,7 @@ impl State {
         replaces: Option<Revision>,
     ) -> Result<(), Refusal> {
         let Some(former) = former else {
-            // What it wants to replace has ended meanwhile, for a reason that the proposer has to look at.
+            // The binding to replace has been removed since, so the proposer must re-evaluate the request.
             return if replaces.is_some() { Err(Refusal::NoBinding) } else { Ok(()) };
         };
         if former.spec.call_id == asked.call_id && asked.cseq <= former.spec.cseq {
@@ -118,7 +119,7 @@ impl State {
     }
 }
 
-/// A refresh only counts up; anything else is worth an event.
+/// Whether the contact, flow or path changed. A plain refresh emits no event.
 fn is_moved(former: &NewBinding, now: &NewBinding) -> bool {
     former.contact != now.contact || former.flow != now.flow || former.path != now.path
 }
@@ -154,7 +155,7 @@ mod tests {
     }
 
     fn edited(command: Command, edit: impl FnOnce(&mut NewBinding, &mut Option<Revision>)) -> Command {
-        let Command::Bind { node_epoch, mut binding, mut replaces } = command else { panic!("no Bind") };
+        let Command::Bind { node_epoch, mut binding, mut replaces } = command else { panic!("not a Bind") };
         edit(&mut binding, &mut replaces);
         Command::Bind { node_epoch, binding, replaces }
     }
@@ -277,7 +278,7 @@ mod tests {
     #[test]
     fn stale_nodes_and_foreign_flows_are_refused() {
         let mut state = started();
-        let Command::Bind { binding, .. } = bind("101", 1) else { panic!("no Bind") };
+        let Command::Bind { binding, .. } = bind("101", 1) else { panic!("not a Bind") };
         let stale = Command::Bind { node_epoch: NodeEpoch(2), binding, replaces: None };
         assert_eq!(outcome(&mut state, 90, stale), Err(Refusal::StaleNodeEpoch { current: NodeEpoch(1) }));
         let foreign = edited(bind("101", 1), |binding, _| binding.flow.node = NodeId(2));

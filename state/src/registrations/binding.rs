@@ -7,8 +7,8 @@ use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, NodeId, Revision, TenantId};
 
-/// What tells two bindings of one address of record apart: instance and reg-id where the phone gives them
-/// (RFC 5626), else the contact's URI.
+/// Distinguishes the bindings of one address of record: by instance and reg-id if the phone sends them (RFC 5626),
+/// otherwise by contact URI.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub enum BindingKey {
     /// `+sip.instance` with its `reg-id`.
@@ -19,70 +19,64 @@ pub enum BindingKey {
     Contact(#[n(1)] String),
 }
 
-/// A transport of SIP.
+/// A SIP transport.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Transport {
-    /// RFC 3261 over UDP.
     #[n(1)]
     Udp,
-    /// RFC 3261 over TCP.
     #[n(2)]
     Tcp,
-    /// RFC 3261 over TLS.
     #[n(3)]
     Tls,
-    /// RFC 7118: a WebSocket.
+    /// WebSocket (RFC 7118).
     #[n(4)]
     Ws,
-    /// The same over TLS.
+    /// WebSocket over TLS (RFC 7118).
     #[n(5, since = 2)]
     Wss,
 }
 
-/// A way to a phone. Which node it leads through now, [`State::holder_of`](crate::State::holder_of) says.
+/// A flow to a phone (RFC 5626). [`State::holder_of`](crate::State::holder_of) returns the node that currently serves
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct Flow {
-    /// The node that holds the connection, or whose address the phone knows.
+    /// The node that holds the connection, or to whose address the phone sends.
     #[n(1)]
     pub node: NodeId,
-    /// How.
     #[n(2)]
     pub transport: Transport,
-    /// The node's own end.
+    /// The node's socket address.
     #[n(3)]
     pub local: SocketAddr,
-    /// The phone's end as seen by that node.
+    /// The phone's address as the node sees it, after any NAT.
     #[n(4)]
     pub remote: SocketAddr,
-    /// Which connection (TCP, TLS, WebSocket), counted by that node; 0 on UDP.
+    /// The node's number for the connection (TCP, TLS, WebSocket); 0 for UDP.
     #[n(5)]
     pub connection: u64,
 }
 
 impl Flow {
-    /// Whether it is a connection of its node's, and ends with it.
+    /// Whether the flow is connection-oriented, and so ends when its node fails.
     pub fn is_connection(&self) -> bool {
         self.transport != Transport::Udp
     }
 }
 
-/// A binding as a node asks for it.
+/// A binding as a node proposes it.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewBinding {
-    /// Whose.
     #[n(1)]
     pub tenant: TenantId,
     /// The extension.
     #[n(2)]
     pub number: String,
-    /// Which of its bindings.
     #[n(3)]
     pub key: BindingKey,
-    /// The contact URI, as the phone wrote it.
+    /// The contact URI, as the phone sent it.
     #[n(4)]
     pub contact: String,
-    /// How the phone is reached.
     #[n(5)]
     pub flow: Flow,
     /// The `Path` of its REGISTER (RFC 3327), topmost first.
@@ -91,13 +85,13 @@ pub struct NewBinding {
     /// The REGISTER's Call-ID.
     #[n(7)]
     pub call_id: String,
-    /// And its CSeq number: within one Call-ID a lower or equal one is refused.
+    /// The REGISTER's CSeq number. Within one Call-ID, a lower or equal one is refused.
     #[n(8)]
     pub cseq: u32,
-    /// Preference, 0 to 1000.
+    /// The contact's q-value in thousandths, 0 to 1000.
     #[n(9)]
     pub q_milli: u16,
-    /// `User-Agent`, shortened.
+    /// The `User-Agent`, truncated.
     #[n(10)]
     pub user_agent: String,
     /// Coarse expiry: several times the granted one, so that a refresh that changes nothing needs no log entry.
@@ -108,36 +102,35 @@ pub struct NewBinding {
 /// A binding in the table.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Binding {
-    /// As it was asked.
     #[n(1)]
     pub spec: NewBinding,
     /// The log position of the command that last changed it.
     #[n(2)]
     pub revision: Revision,
-    /// When it was first made.
+    /// The time at which the binding was created.
     #[n(3)]
     pub since: ClusterTime,
 }
 
-/// What the node that holds a binding's flow knows of it.
+/// The live status of a binding, known to the node that holds its flow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct PhoneStatus {
-    /// When it ends unless it is refreshed.
+    /// The binding's expiry, unless the phone refreshes it.
     #[n(1)]
     pub expires: ClusterTime,
-    /// Its phone did not answer when it was last asked.
+    /// The phone did not answer the last OPTIONS ping.
     #[n(2)]
     pub unreachable: bool,
 }
 
-/// Why a binding ends.
+/// The reason why a binding is removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UnbindReason {
-    /// The phone asked (`expires=0` or `Contact: *`).
+    /// The phone unregistered (`expires=0` or `Contact: *`).
     #[n(1)]
     Unregistered,
-    /// It was not refreshed.
+    /// The binding was not refreshed.
     #[n(2)]
     Expired,
     /// Its extension was removed or its password changed.

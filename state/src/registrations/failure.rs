@@ -7,74 +7,71 @@ use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, NodeId, TenantId};
 
-/// Whom the switch refused: a host, and the user for whom it spoke, `101@acme.example`.
+/// The key of a failed authentication: the source address and the claimed user, such as `101@acme.example`.
 pub type RefusedRow = (IpAddr, String);
 
-/// Why a phone may neither register nor call.
+/// The reason why a phone failed authentication, and so can neither register nor call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RefusedFor {
-    /// It names no domain of a tenant.
+    /// The domain belongs to no tenant.
     #[n(1)]
     UnknownDomain,
-    /// Its tenant has no such extension.
+    /// The tenant has no such extension.
     #[n(2)]
     UnknownExtension,
-    /// Its password is wrong.
     #[n(3)]
     WrongPassword,
 }
 
-/// A phone that a node refused, so many times since it said so last.
+/// A node's report of one phone's failed authentications.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RefusedPhone {
-    /// Where it is.
+    /// The source address.
     #[n(1)]
     pub from: IpAddr,
-    /// For whom it spoke.
+    /// The user that the phone claimed to be.
     #[n(2)]
     pub user: String,
-    /// Whose phone it says it is.
+    /// The tenant that the phone claimed to belong to.
     #[n(3)]
     pub tenant: Option<TenantId>,
-    /// Why.
     #[n(4)]
     pub why: RefusedFor,
-    /// `User-Agent`, shortened.
+    /// The `User-Agent`, truncated.
     #[n(5)]
     pub user_agent: String,
-    /// How often.
+    /// The number of failures since the node's last report.
     #[n(6)]
     pub count: u32,
 }
 
-/// What the log keeps of a phone that is refused.
+/// The replicated record of a phone's failed authentications.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Refused {
-    /// As it was said last, with the count in all.
+    /// The latest report, with the total count.
     #[n(1)]
     pub phone: RefusedPhone,
-    /// By which node.
+    /// The node that sent the latest report.
     #[n(2)]
     pub node: NodeId,
-    /// When first.
+    /// The time of the first failure.
     #[n(3)]
     pub since: ClusterTime,
-    /// When last.
+    /// The time of the latest failure.
     #[n(4)]
     pub last: ClusterTime,
 }
 
-/// A host that tries passwords.
+/// A host with recent failed logins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Guesser {
-    /// Wrong ones, of the minute that began at `since`.
+    /// The failed logins in the minute that began at `since`.
     #[n(1)]
     pub guesses: u32,
-    /// See `guesses`.
     #[n(2)]
     pub since: ClusterTime,
-    /// Until then it is banned, if that is later than now.
+    /// The host is banned while this is in the future.
     #[n(3)]
     pub banned_until: ClusterTime,
 }

@@ -1,4 +1,4 @@
-//! Phones that show what others do.
+//! SIP subscriptions for BLF, MWI and presence.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,62 +8,66 @@ use crate::bounds::{URI_MAX, WATCHES_MAX};
 use crate::config::{Kind, Reference, Resource, Unfit, check_name};
 use crate::ids::ClusterTime;
 
-/// A subscription (RFC 6665): a phone is told of an extension. It is reached as its extension's registration says, wherever that leads.
+/// A SIP subscription (RFC 6665) of a phone to an extension's state. NOTIFY requests follow the current registration of
+/// the subscriber's extension.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Watch {
-    /// Our tag in its dialog.
+    /// ID. Tandem's tag in the subscription dialog. Example: `"5f2a9c01"`.
     #[n(1)]
     pub id: String,
-    /// Whose phone it is.
+    /// Subscriber. The extension of the subscribing phone. Example: `"101"`.
     #[n(2)]
     pub by: String,
-    /// Of whom it is told.
+    /// Target. The extension whose state the phone is notified of. Example: `"102"`.
     #[n(3)]
     pub of: String,
-    /// And what.
+    /// Event package. The kind of state that the phone subscribed to.
     #[n(4)]
     pub package: Package,
-    /// Its `Contact`.
+    /// Contact. The phone's `Contact` URI. Example: `"sip:101@192.0.2.10:5060"`.
     #[n(5)]
     pub contact: String,
-    /// Its `Call-ID`.
+    /// Call-ID. The `Call-ID` of the subscription dialog. Example: `"a84b4c76e66710@192.0.2.10"`.
     #[n(6)]
     pub call_id: String,
-    /// Its `From`, with its tag.
+    /// Remote party. The `From` header of the SUBSCRIBE, with its tag. Example:
+    /// `"<sip:101@example.com>;tag=1928301774"`.
     #[n(7)]
     pub remote: String,
-    /// Its `To`, without ours.
+    /// Local party. The `To` header of the SUBSCRIBE, without Tandem's tag. Example: `"<sip:102@example.com>"`.
     #[n(8)]
     pub local: String,
-    /// When it began.
+    /// Start time. When the subscription began, in milliseconds since the Unix epoch. Example: `1767225600000`.
     #[n(9)]
     #[schema(value_type = u64)]
     pub since: ClusterTime,
-    /// When it is over, if the phone does not ask for more.
+    /// Expiry. When the subscription ends unless the phone refreshes it, in milliseconds since the Unix epoch. Example:
+    /// `1767229200000`.
     #[n(10)]
     #[schema(value_type = u64)]
     pub until: ClusterTime,
-    /// The lamp shows the setting of this code, such as `*42`, and not calls.
+    /// Feature code. If set, the BLF key shows this code's setting instead of the call state. Example: `"*42"`.
     #[n(11, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub code: String,
 }
 
-/// An event package.
+/// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842), or
+/// `presence` for availability (RFC 3856).
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Package {
-    /// Whether somebody rings or talks (RFC 4235).
+    /// BLF: whether the extension is ringing or on a call (RFC 4235).
     #[default]
     #[n(1)]
     Dialog,
-    /// Messages in the voicemail (RFC 3842).
+    /// MWI: waiting voicemail messages (RFC 3842).
     #[n(2)]
     Messages,
-    /// Whether somebody is there (RFC 3856).
+    /// Presence (RFC 3856).
     #[n(3)]
     Presence,
 }

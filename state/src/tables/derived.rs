@@ -1,5 +1,5 @@
-//! The derived tables: kept in step by the only functions that touch the rows they come from, rebuilt after a
-//! snapshot is read.
+//! Maintains the derived tables (indexes and counters). Calls and legs change only through these functions, which keep
+//! the derived rows in step. All derived tables are rebuilt after a snapshot is loaded.
 
 use imbl::OrdMap;
 
@@ -23,7 +23,7 @@ macro_rules! all_resources {
                 )*
             }
 
-            /// Whether a tenant has this, or can use it.
+            /// Whether a reference resolves to a resource that the tenant owns or can use.
             pub(crate) fn has(&self, tenant: TenantId, what: &Reference) -> bool {
                 match what.kind {
                     $(Kind::$type => self.find::<$type>(what.kind.owner(tenant), &what.key).is_some(),)*
@@ -83,7 +83,7 @@ impl State {
         observer.map(|observer| (observer.call, call.id))
     }
 
-    /// What else there is of a call.
+    /// Removes a call from the recording, monitoring and conference indexes.
     fn unseat(&mut self, call: &Call) {
         self.recordings.active.remove(&(call.tenant, call.id));
         if let Some(row) = State::observes(call) {
@@ -112,7 +112,7 @@ impl State {
         }
     }
 
-    /// A leg of a call of this tenant.
+    /// Inserts or replaces a leg of one of the tenant's calls.
     pub(crate) fn put_leg(&mut self, tenant: TenantId, leg: LegRecord) {
         let is_same = |former: &LegRecord| {
             let is_there = former.direction == leg.direction && former.trunk == leg.trunk;
@@ -138,7 +138,7 @@ impl State {
         leg.trunk_in().into_iter().for_each(|trunk| self.carry_less(trunk));
     }
 
-    /// Takes a call out, with its legs.
+    /// Removes a call and its legs.
     pub(crate) fn take_call(&mut self, id: CallId) -> Option<Call> {
         let call = self.calls.active.remove(&id)?;
         for leg in &call.legs {
@@ -202,19 +202,19 @@ impl State {
     }
 }
 
-/// The extensions that make a call: who called, and who put somebody through to outside in it. None makes what comes from outside,
-/// whatever number that shows.
+/// The extensions that a call counts against: the caller, and any extension that transferred or forwarded it to the
+/// PSTN. An inbound caller never counts, whatever its caller ID.
 fn makers(call: &Call) -> impl Iterator<Item = &str> {
     let is_made = call.direction != CallDirection::Inbound && !call.is_callback();
     let open = call.attempts.values().filter(|attempt| attempt.end.is_none());
     let leading = open.filter_map(|attempt| Some(attempt.by.as_ref()?.number.as_str()));
-    // An extension's call that a callflow leads to outside is still one call.
+    // If a call flow sends an extension's call to the PSTN, it still counts only once.
     let is_led_out =
         call.direction == CallDirection::Internal && leading.clone().any(|by| by == call.from.number);
     (is_made && !is_led_out).then_some(call.from.number.as_str()).into_iter().chain(leading)
 }
 
-/// A caller's leg by its Call-ID.
+/// The row of an inbound leg in the Call-ID index.
 fn caller(leg: &LegRecord) -> Option<(String, LegId)> {
     (leg.direction == LegDirection::In).then(|| (leg.dialog.call_id.clone(), leg.id))
 }

@@ -1,5 +1,5 @@
-//! Values, commands and whole logs, drawn for the properties: from small pools, so that commands meet each other; now and then something out
-//! of all bounds.
+//! Proptest strategies for values, commands and whole logs. Values come from small pools, so that commands interact,
+//! and are occasionally far out of bounds.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -70,7 +70,7 @@ pub(super) fn node() -> impl Strategy<Value = NodeRecord> {
     )
 }
 
-/// What each account is opened with.
+/// The opening balance of each account.
 pub(super) const OPENING: Money = Money(300_000);
 
 pub(super) fn deck() -> ConfigChange {
@@ -91,7 +91,7 @@ pub(super) fn payer(name: &str) -> Tenant {
     Tenant { name, domain, currency: "GBP".into(), account: Some(Box::new(terms)), ..Tenant::default() }
 }
 
-/// 0.10 for each minute that begins, paid for some of them.
+/// A charge of 0.10 per started minute, with a random time reserved.
 pub(super) fn charge() -> impl Strategy<Value = Charge> {
     (0u32..200).prop_map(|paid_s| {
         let increments = Increments { first_s: 60, then_s: 60 };
@@ -253,7 +253,7 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
     )
 }
 
-/// A plain call, or one that waits in a queue, or is in a room.
+/// The program of a plain call, a queued call or a conference participant.
 pub(super) fn program() -> impl Strategy<Value = Program> {
     let waits = (0u32..3).prop_map(|in_vain| Stand::Wait(QueueStand::after("support", in_vain)));
     let meets = any::<bool>().prop_map(|moderates| Stand::Meet(RoomStand::within("board", moderates)));
@@ -418,7 +418,7 @@ pub(super) fn proposal() -> impl Strategy<Value = Proposal> {
     )
 }
 
-/// A command as its proposer could mean it: about itself.
+/// Makes a command refer to its proposer, where `apply` requires that.
 pub(super) fn aimed(mut command: Command, by: NodeId, incarnation: Incarnation) -> Command {
     match &mut command {
         Command::NodeStarted { node } => {
@@ -459,7 +459,7 @@ pub(super) fn aimed(mut command: Command, by: NodeId, incarnation: Incarnation) 
     command
 }
 
-/// A log that begins with two nodes and two tenants, so that what follows has something to work on.
+/// A log that starts with three nodes and two tenants, so that later commands have something to work on.
 pub(super) fn log() -> impl Strategy<Value = Vec<Batch>> {
     let entry = (0u64..150_000, vec(proposal(), 1..5));
     vec(entry, 1..60).prop_map(|entries| {
@@ -469,7 +469,7 @@ pub(super) fn log() -> impl Strategy<Value = Vec<Batch>> {
     })
 }
 
-/// The story's begin, by proposals whose numbers nobody else uses.
+/// The first entry of the sample log, with sequence numbers that no generated proposal uses.
 pub(super) fn genesis() -> Batch {
     let mut genesis = sample_log::genesis();
     for (proposal, seq) in genesis.proposals.iter_mut().zip(1000..) {

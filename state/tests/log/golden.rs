@@ -1,6 +1,8 @@
-//! Released encodings and rules are frozen: the same log must always be written in the same bytes, and give the same
-//! outcomes, hash, snapshot and archive. The files are in `tests/data/state`; `TANDEM_REWRITE=1 cargo test -p tandem-state`
-//! writes them, and the diff is reviewed: lines may be added, and none of a release may change.
+//! Golden tests. Released encodings and state machine versions are frozen: the same log must always encode to the same
+//! bytes, and give the same outcomes, hash, snapshot and archive.
+//!
+//! The files are in `tests/data/state`, and `TANDEM_REWRITE=1 cargo test -p tandem-state` rewrites them. Review the
+//! diff: lines may be added, but no released line may change.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -17,7 +19,7 @@ use tandem_state::{Batch, Command, EventKind, State};
 const FIRST: Rules = Rules(FIRST_APPLY_VERSION);
 const NEWEST: Rules = Rules(NEWEST_APPLY_VERSION);
 
-/// Compares with a file, or writes it when asked to.
+/// Compares `bytes` with a golden file, after rewriting the file if `TANDEM_REWRITE` is set.
 fn matches_golden(name: &str, bytes: &[u8]) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../tests/data/state").join(name);
     if std::env::var_os("TANDEM_REWRITE").is_some() {
@@ -31,12 +33,12 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// A log for each version of the rules.
+/// A sample log for each state machine version.
 fn stories() -> [(&'static str, Vec<Batch>); 2] {
     [("v1", sample_log::entries()), ("v2", sample_log::second_rules())]
 }
 
-/// Applies the entries at positions from 1.
+/// Applies the entries from position 1. Returns the state and a transcript.
 fn replayed(entries: &[Batch]) -> (State, String) {
     let (mut state, mut told) = (State::default(), String::new());
     for (entry, position) in entries.iter().zip(1..) {
@@ -78,7 +80,7 @@ fn a_snapshot_is_read_and_written_as_it_was() {
     }
 }
 
-/// One entry a line, so that a diff shows which one changed.
+/// The file has one entry per line, so that a diff shows which one changed.
 #[test]
 fn log_entries_are_written_as_they_were() {
     for (name, entries) in stories() {
@@ -95,7 +97,7 @@ fn under_the_first_rules_old_and_new_releases_have_the_same_state_and_then_the_o
     let entries = sample_log::second_rules();
     let (early, late) = (entries.get(..2).unwrap(), entries.get(3).unwrap());
     let (new, _) = replayed(early);
-    // What the proposer of a new release puts into the log is what an old one knows.
+    // A new release proposes only fields that the old release can decode.
     let as_known = |entry: &Batch| {
         let mut entry = entry.clone();
         entry.proposals.iter_mut().for_each(|proposal| proposal.command.follow(FIRST).unwrap());
@@ -108,14 +110,14 @@ fn under_the_first_rules_old_and_new_releases_have_the_same_state_and_then_the_o
     assert_eq!(told, "Command::Drain has a field 3, which this release does not know: install a newer one");
 }
 
-/// All variants that there are, by trying: what a number is followed by does not matter, only whether it is known.
+/// Finds all variant numbers by probing the decoder. Only `UnknownVariant` matters, so no payload is needed.
 fn variants<T: Record>() -> BTreeSet<u8> {
     let is_known =
         |number: &u8| !matches!(decode::<T>(&[number << 1], NEWEST), Err(Unreadable::UnknownVariant { .. }));
     (1..64).filter(is_known).collect()
 }
 
-/// The variant that a value is written as.
+/// The variant number in a value's encoding.
 fn variant<T: Record>(value: &T) -> u8 {
     encode(value)[0] >> 1
 }
@@ -144,7 +146,7 @@ fn the_entries_cover_every_command_change_and_nearly_every_event() {
         events.extend(applied.map(|event| variant(&event.kind)));
     }
     let missing: Vec<u8> = variants::<EventKind>().difference(&events).copied().collect();
-    // Of these the state's own tests tell.
+    // The crate's unit tests cover these events.
     let rare = ["appointment.missed", "call.held", "call.resumed", "limit.hit", "node.returned"];
     assert_eq!(missing.len(), rare.len(), "{missing:?} and not {rare:?}");
 }

@@ -1,9 +1,9 @@
-//! What must hold for any log, and what was released of one.
+//! Tests of whole logs: properties of any log, and golden files of released ones.
 #![allow(
     clippy::unwrap_used,
     clippy::indexing_slicing,
     clippy::disallowed_methods,
-    reason = "a test that reads files is not pure"
+    reason = "the tests read golden files"
 )]
 
 mod generators;

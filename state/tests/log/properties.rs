@@ -1,4 +1,4 @@
-//! What holds for any sequence of commands, sensible or not.
+//! Property tests that hold for any sequence of commands, valid or not.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use tandem_state::*;
 
 use crate::generators::{DAILY, deck, log, payer, terms};
 
-/// The same, but that both tenants have accounts from the beginning.
+/// Gives both tenants of a log an account in its first entry.
 fn with_accounts(mut log: Vec<Batch>) -> Vec<Batch> {
     for proposal in log.iter_mut().flat_map(|entry| &mut entry.proposals) {
         if let Command::NodeStarted { node } = &mut proposal.command {
@@ -81,7 +81,7 @@ proptest! {
                     Fact::Cdr(cdr) if cdr.tenant == *tenant => costs += cdr.cost.map_or(0, |cost| cost.0),
                     Fact::Entry(entry) if entry.tenant == *tenant => {
                         (balance, entries) = (balance + entry.entry.amount.0, entries + 1);
-                        // What was rated anew is in no CDR.
+                        // Re-rating corrections appear in no CDR.
                         let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
                         calls -= if is_of_cdr { entry.entry.amount.0 } else { 0 };
                         prop_assert_eq!((entry.number, entry.balance.0), (entries, balance));
@@ -90,7 +90,7 @@ proptest! {
                 }
             }
             prop_assert_eq!((account.balance.0, account.entries, costs), (balance, entries, calls));
-            // What a call should have cost is owed.
+            // Only a re-rating correction may overdraw an account.
             let is_solvent = account.balance >= Money(0) && state.funds(*tenant) >= Money(0);
             prop_assert!(is_solvent || account.corrected > 0);
         }
@@ -122,7 +122,7 @@ proptest! {
         let mut state = State::default();
         for (entry, position) in log.iter().zip(1..) {
             let first = state.apply_unchecked(2 * position, entry);
-            // Those are compare-and-set, and tried anew whenever they come.
+            // Lease commands are compare-and-set, and are evaluated again on every retry.
             if entry.proposals.iter().any(|proposal| proposal.command.is_of_leases()) {
                 continue;
             }

@@ -1,4 +1,5 @@
-//! A log in which every command occurs: what is written of it, and what comes of it, must never change.
+//! The sample logs for the golden tests, which together contain every command. Their encoding and their results must
+//! never change.
 
 use std::collections::BTreeMap;
 
@@ -8,14 +9,14 @@ use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
 use tandem_state::*;
 
-/// Node `id` of its first process asks for something.
+/// A proposal of node `id`, in its first incarnation.
 fn ask(id: u64, seq: u64, command: Command) -> Proposal {
     let origin =
         Origin { node: NodeId(id), incarnation: Incarnation(1), seq, low_water: seq.saturating_sub(5) };
     Proposal { origin, principal: Principal::Node(NodeId(id)), idempotency: None, command }
 }
 
-/// An operator asks for something by node 1.
+/// An operator's proposal through node 1, with an idempotency key.
 fn order(seq: u64, command: Command) -> Proposal {
     let key = IdempotencyKey { key: format!("k{seq}"), body_hash: [7; 32] };
     Proposal { principal: Principal::Token("ops".into()), idempotency: Some(key), ..ask(1, seq, command) }
@@ -240,7 +241,7 @@ fn token(owner: &str, id: &str) -> ConfigChange {
     ConfigChange::put(owner, Token { id: id.into(), hash, created: ClusterTime(900), ..Token::default() })
 }
 
-/// What is new in the second rules, before and after they are in force.
+/// The sample log of state machine version 2: its additions, before and after the version is raised.
 pub(crate) fn second_rules() -> Vec<Batch> {
     let drain =
         |seq, reason: &str| ask(1, seq, Command::Drain { node: NodeId(2), on: true, reason: reason.into() });
@@ -426,7 +427,7 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     ]
 }
 
-/// The whole log.
+/// The sample log of state machine version 1.
 pub(crate) fn entries() -> Vec<Batch> {
     let in_acme = || "acme".to_owned();
     let leads = Number { number: "+442075866660".into(), to: NumberTarget::Extension("101".into()) };

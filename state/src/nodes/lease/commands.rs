@@ -1,8 +1,8 @@
-//! Leases: gained, renewed, and ended in one of four ways.
+//! Applies the lease commands. A lease is acquired, renewed, and ended by expiry, shutdown, confirmed exit or restart.
 //!
-//! These commands are compare-and-set by themselves, so the window of outcomes leaves them alone: an attempt that comes
-//! twice is refused the second time, and so is the end of a lease that has ended. What a lease is worth to its holder,
-//! and when others call it ended, is decided by the machines of [`crate::nodes::lease`].
+//! These commands are compare-and-set operations, so they bypass the deduplication window: a repeated renewal attempt
+//! is refused, and so is ending a lease twice. The machines in [`crate::nodes::lease`] decide how long the holder
+//! trusts a lease, and when other nodes expire it.
 
 use crate::apply::Step;
 use crate::bounds::{LEASE_MS_MAX, invalid};
@@ -40,7 +40,7 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// The first epoch is that of a node which never lost a lease.
+    /// Handles a newly acquired lease. A node in epoch 1 has never lost one, so it emits no `node.returned`.
     fn holds_again(&mut self, step: &mut Step<'_>, node: NodeRecord, former: &LeaseRecord) {
         step.event(None, EventKind::NodeUp(Box::new(node.clone())));
         if node.epoch > NodeEpoch(1) {
@@ -83,17 +83,17 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// A new process of the node: nothing of the former one holds, and its attempts count from 1.
+    /// Handles a new process of the node: ends the former process's lease, and resets the attempt counter.
     pub(crate) fn begin_anew(&mut self, step: &mut Step<'_>, node: NodeId) {
         if self.lease_of(node).stands {
             self.lease_ended(step, node, LeaseEnd::Restarted);
         }
-        // When the former process was lost is kept, for the calls of it that wait.
+        // Keep the time at which the former process was lost, for its calls that await a takeover.
         let LeaseRecord { renewed, lease_ms, mark, .. } = self.lease_of(node);
         self.nodes.leases.insert(node, LeaseRecord { renewed, lease_ms, mark, ..LeaseRecord::default() });
     }
 
-    /// When a node was lost, as the cluster knows it: at the end of its lease, however late that is found.
+    /// The time at which a node counts as lost: no later than the end of its lease, however late the loss is detected.
     pub(crate) fn lost_at(&self, step: &Step<'_>, node: NodeId) -> ClusterTime {
         let lease = self.nodes.leases.get(&node).filter(|lease| lease.stands);
         lease.map_or(step.now, |lease| lease.end().min(step.now))
@@ -111,7 +111,7 @@ impl State {
         self.nodes.leases.get(&node).copied().filter(|lease| lease.stands).ok_or(Refusal::NoLease { epoch })
     }
 
-    /// The epoch rises: nothing that the node proposed under the lease is taken from here on.
+    /// Ends a lease and raises the epoch, so that anything the node proposed under that lease is refused.
     fn lease_ended(&mut self, step: &mut Step<'_>, node: NodeId, why: LeaseEnd) {
         let at = self.lost_at(step, node);
         let Some(record) = self.nodes.records.get_mut(&node) else { return };
@@ -127,7 +127,7 @@ impl State {
     }
 }
 
-/// How far a node's disk is. What was said once is never taken back.
+/// Merges a reported disk mark into the stored one. Term and position never decrease.
 fn marked(former: &Mark, step: &Step<'_>, said: Mark) -> Mark {
     Mark {
         incarnation: step.origin.incarnation,

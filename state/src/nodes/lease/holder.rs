@@ -1,4 +1,4 @@
-//! A node's own side: when it renews, and until when its lease holds.
+//! The holder's side of a lease: when a node renews its own lease, and until when the lease is valid.
 
 use std::collections::BTreeMap;
 
@@ -8,24 +8,23 @@ use crate::ids::{Incarnation, NodeEpoch, NodeId};
 use crate::nodes::Mark;
 use crate::tables::State;
 
-/// What the log, as this node has applied it, says of the node itself.
+/// This node's lease, according to the replicated state that it has applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Standing {
     /// This process has not been announced.
     Unknown,
-    /// It has a lease, or had one.
+    /// This process has been announced; its lease may or may not be active.
     Leased {
-        /// Of the lease, or of the next one.
+        /// The epoch of the active lease, or of the next one.
         epoch: NodeEpoch,
-        /// It has not ended.
         stands: bool,
-        /// Which attempt renewed it last.
+        /// The attempt that last renewed the lease.
         attempt: u64,
     },
 }
 
 impl Standing {
-    /// That of one process in a state.
+    /// Reads the lease of one incarnation of a node from the state.
     pub fn of(state: &State, node: NodeId, incarnation: Incarnation) -> Standing {
         let record = state.nodes.records.get(&node).filter(|record| record.incarnation == incarnation);
         let Some(epoch) = record.map(|record| record.epoch) else { return Standing::Unknown };
@@ -34,23 +33,22 @@ impl Standing {
     }
 }
 
-/// What a node may believe of its own lease.
+/// The validity of a node's own lease, by its local clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Belief {
-    /// It holds none.
+    /// The node has no lease.
     #[default]
     None,
-    /// It holds one.
+    /// The node has a lease, valid until a deadline.
     Until {
-        /// Of which epoch.
         epoch: NodeEpoch,
-        /// To its very end.
+        /// The end of the lease, without [`AUTHORITY_EARLY_MS`] deducted.
         until_ms: u64,
     },
 }
 
 impl Belief {
-    /// Whether the node may act at `now_ms`: the lease counts as ended a little early.
+    /// Whether the node may act at `now_ms`. It stops [`AUTHORITY_EARLY_MS`] before the lease ends.
     pub fn holds(&self, now_ms: u64) -> bool {
         match self {
             Belief::None => false,
@@ -58,7 +56,7 @@ impl Belief {
         }
     }
 
-    /// What is left of the lease at `now_ms`, to its very end.
+    /// The time from `now_ms` to the end of the lease, without [`AUTHORITY_EARLY_MS`] deducted.
     pub fn remaining_ms(&self, now_ms: u64) -> u64 {
         match self {
             Belief::None => 0,
@@ -67,21 +65,21 @@ impl Belief {
     }
 }
 
-/// Attempts whose outcome is not known; an older one is forgotten first, and renews nothing then.
+/// The limit on pending renewal attempts. The oldest is dropped first, and then cannot extend the lease.
 const ATTEMPTS_MAX: usize = 64;
-/// Between two attempts when the first could not be sent.
+/// The delay before the next attempt, if one could not be sent.
 const RETRY_MS: u64 = 50;
 
-/// An attempt that this node has not applied.
+/// A renewal attempt that this node has sent but not applied.
 #[derive(Debug, Clone, Copy)]
 struct Sent {
-    /// It was about to be sent then.
+    /// The time just before it was sent.
     at_ms: u64,
-    /// It was answered as committed.
+    /// The leader reported it as committed.
     committed: bool,
 }
 
-/// The machine of a node's own lease.
+/// The machine that renews a node's own lease.
 #[derive(Debug, Clone)]
 pub struct Holder {
     lease_ms: u64,
@@ -97,7 +95,7 @@ pub struct Holder {
 }
 
 impl Holder {
-    /// A process that has just started.
+    /// Creates the holder of a process that has just started, and has no lease.
     pub fn new(lease_ms: u64, renew_ms: u64) -> Holder {
         Holder {
             lease_ms,
@@ -113,7 +111,7 @@ impl Holder {
         }
     }
 
-    /// This node applied an entry, after which the log says this of it.
+    /// Updates the holder after this node has applied a log entry.
     pub fn applied(&mut self, now_ms: u64, standing: Standing) {
         let former = std::mem::replace(&mut self.standing, standing);
         let Standing::Leased { epoch, stands, attempt } = standing else {
@@ -122,7 +120,7 @@ impl Holder {
             return;
         };
         if !matches!(former, Standing::Leased { epoch: before, .. } if before == epoch) {
-            // A lease that was, ended; what was sent under it will be refused.
+            // Any former lease has ended, and attempts sent under its epoch will be refused.
             self.until_ms = None;
             self.sent.clear();
             self.due_ms = Some(now_ms);
@@ -138,21 +136,21 @@ impl Holder {
         self.sent = self.sent.split_off(&attempt.saturating_add(1));
     }
 
-    /// An attempt was answered as committed: what the others count from now on, this node is to apply.
+    /// Notes that an attempt committed. The other nodes count the lease from it, so this node must apply it too.
     pub fn committed(&mut self, attempt: u64) {
         if let Some(sent) = self.sent.get_mut(&attempt) {
             sent.committed = true;
         }
     }
 
-    /// An attempt did not reach a leader: the next one is not long in coming.
+    /// Notes that an attempt did not reach a leader, and schedules an early retry.
     pub fn failed(&mut self, now_ms: u64, attempt: u64) {
         if attempt == self.last_attempt {
             self.hasten(now_ms.saturating_add(RETRY_MS));
         }
     }
 
-    /// Another leader is known: what the former one was sent may be lost with it.
+    /// Schedules an early retry after a leader change, because pending attempts may be lost with the former leader.
     pub fn leader_changed(&mut self, now_ms: u64) {
         let last_sent_ms = self.sent.last_key_value().map(|(_, sent)| sent.at_ms);
         if let Some(last_sent_ms) = last_sent_ms {
@@ -164,21 +162,20 @@ impl Holder {
         self.due_ms = self.due_ms.map(|due_ms| due_ms.min(at_ms));
     }
 
-    /// The node takes its leave: it believes in nothing and renews nothing from here on. What ends its lease in the
-    /// log, if one stands.
+    /// Gives up the lease at shutdown, and stops renewing. Returns the command that ends the lease, if it is active.
     pub fn leave(&mut self, node: NodeId, incarnation: Incarnation) -> Option<Command> {
         self.left = true;
         let Standing::Leased { epoch, stands: true, .. } = self.standing else { return None };
         Some(Command::EndLease { node, epoch, incarnation })
     }
 
-    /// When it wants [`Holder::handle_timeout`].
+    /// The time at which to call [`Holder::handle_timeout`].
     pub fn poll_timeout(&self) -> Option<u64> {
         self.due_ms.filter(|_| !self.left)
     }
 
-    /// The attempt that is due, if one is: a new command each time, which counts from `now_ms`. How far the disk is, its
-    /// sender says.
+    /// Returns the renewal that is due, if any: a new attempt each time, counted from `now_ms`. The caller fills in the
+    /// disk mark.
     pub fn handle_timeout(&mut self, now_ms: u64) -> Option<Command> {
         let Standing::Leased { epoch, .. } = self.standing else { return None };
         self.poll_timeout().filter(|due_ms| *due_ms <= now_ms)?;
@@ -200,13 +197,12 @@ impl Holder {
         Some(Command::Renew { node_epoch: epoch, attempt, lease_ms, mark })
     }
 
-    /// A whole lease after it sent an attempt that was committed, this node has not applied it: it can't come to hold a
-    /// lease, and is not to keep one standing for the others.
+    /// Whether a committed attempt is still unapplied a whole lease after it was sent. Such a node cannot obtain a
+    /// valid lease, so it must stop renewing and let the others expire it.
     fn is_stuck(&self, now_ms: u64) -> bool {
         self.sent.values().any(|sent| sent.committed && sent.at_ms.saturating_add(self.lease_ms) <= now_ms)
     }
 
-    /// What the node may believe now.
     pub fn belief(&self) -> Belief {
         match (self.standing, self.until_ms) {
             _ if self.left => Belief::None,
@@ -215,7 +211,7 @@ impl Holder {
         }
     }
 
-    /// Renewals that were applied, and attempts that were not when the next one was due.
+    /// The numbers of applied renewals, and of attempts that were still unapplied when the next was due.
     pub fn counts(&self) -> (u64, u64) {
         (self.renewed, self.missed)
     }
@@ -237,7 +233,7 @@ mod tests {
         Belief::Until { epoch: NodeEpoch(epoch), until_ms }
     }
 
-    /// Holds epoch 1 by an attempt that was sent at 1,000.
+    /// A holder with a lease of epoch 1, from an attempt sent at 1,000.
     fn holding() -> Holder {
         let mut holder = Holder::new(1_800, 400);
         holder.applied(1_000, leased(1, false, 0));
@@ -311,7 +307,7 @@ mod tests {
         assert_eq!((holder.belief(), holder.poll_timeout()), (Belief::None, Some(1_500)));
         assert_eq!(holder.handle_timeout(1_500), renew(2, 3));
         holder.applied(1_510, leased(2, true, 2));
-        assert_eq!(holder.belief(), Belief::None, "attempt 2 was of the former epoch");
+        assert_eq!(holder.belief(), Belief::None, "attempt 2 belongs to the former epoch");
         holder.applied(1_520, leased(2, true, 3));
         assert_eq!(holder.belief(), until(2, 3_300));
     }
@@ -321,7 +317,7 @@ mod tests {
         let mut holder = holding();
         holder.handle_timeout(1_400);
         holder.failed(1_410, 1);
-        assert_eq!(holder.poll_timeout(), Some(1_800), "that was another attempt");
+        assert_eq!(holder.poll_timeout(), Some(1_800), "the failure was not of the latest attempt");
         holder.failed(1_410, 2);
         assert_eq!(holder.poll_timeout(), Some(1_460));
         assert_eq!(holder.handle_timeout(1_460), renew(1, 3));
@@ -331,7 +327,7 @@ mod tests {
         assert_eq!(holder.handle_timeout(1_510), renew(1, 4));
         holder.applied(1_520, leased(1, true, 4));
         holder.leader_changed(1_530);
-        assert_eq!(holder.poll_timeout(), Some(1_910), "nothing was under way");
+        assert_eq!(holder.poll_timeout(), Some(1_910), "no attempt was pending");
     }
 
     #[test]
@@ -343,13 +339,13 @@ mod tests {
             assert_eq!(
                 holder.handle_timeout(now_ms),
                 renew(1, attempt),
-                "a slow apply is none that stands still"
+                "a slow apply does not count as stuck"
             );
             holder.committed(attempt);
         }
         assert_eq!((holder.handle_timeout(3_400), holder.poll_timeout()), (None, Some(3_450)));
         holder.applied(3_440, leased(1, true, 2));
-        assert_eq!(holder.handle_timeout(3_450), renew(1, 7), "it goes on, and has 350 ms for the next one");
+        assert_eq!(holder.handle_timeout(3_450), renew(1, 7), "renewals resume, with 350 ms to apply the next");
         assert_eq!(holder.handle_timeout(3_850), None);
         holder.applied(3_860, leased(1, true, 7));
         assert_eq!(holder.handle_timeout(3_900), renew(1, 8));

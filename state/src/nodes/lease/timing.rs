@@ -1,71 +1,66 @@
-//! How long leases are, and what they must be longer than.
+//! Lease timing parameters, and the constraints between them.
 
 use super::AUTHORITY_EARLY_MS;
 
-/// Clocks of two nodes differ in speed by less than this many parts in a thousand.
+/// The assumed bound on clock drift between two nodes, in parts per thousand.
 pub const DRIFT_PER_MILLE: u64 = 10;
 
-/// The spans that leases depend on, in milliseconds.
+/// The durations that leases depend on, in milliseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Terms {
-    /// How long a renewal holds.
+    /// How long a renewal is valid.
     pub lease_ms: u64,
     /// How often a node renews.
     pub renew_ms: u64,
-    /// How much longer than the lease others wait.
+    /// The extra time that other nodes wait before they expire a lease.
     pub margin_ms: u64,
-    /// The longest time without a leader when one dies.
+    /// The worst-case duration of a leader election.
     pub election_ms: u64,
-    /// The time in which 99 of 100 commands commit.
+    /// The 99th percentile of commit latency.
     pub commit_ms: u64,
 }
 
-/// Spans that don't fit each other.
+/// Inconsistent lease timing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BadTerms {
     /// A healthy node would lose its lease in an election.
     #[error(
-        "a lease of {lease_ms} ms is too short: it must be longer than renew interval, worst election, commit and \
-         margin (counted as {early_ms} ms at least) together, {needed_ms} ms; raise the lease or shorten one of them",
+        "a lease of {lease_ms} ms is too short: it must exceed the sum of renew interval, election, commit and \
+         margin (at least {early_ms} ms), which is {needed_ms} ms; raise the lease or shorten one of them",
         early_ms = AUTHORITY_EARLY_MS
     )]
     LeaseTooShort {
-        /// As configured.
         lease_ms: u64,
-        /// What it must exceed.
+        /// The lease must be longer than this.
         needed_ms: u64,
     },
-    /// Longer than the replicated state takes.
-    #[error("a lease of {lease_ms} ms is too long: at most {max_ms} ms")]
+    /// The lease is longer than the state machine accepts.
+    #[error("a lease of {lease_ms} ms is too long: the maximum is {max_ms} ms")]
     LeaseTooLong {
-        /// As configured.
         lease_ms: u64,
-        /// The most.
         max_ms: u64,
     },
-    /// Clocks that drift would let two nodes act at once.
+    /// Clock drift could let two nodes act at once.
     #[error(
-        "a margin of {margin_ms} ms is too short for clocks that drift: at least {needed_ms} ms for this lease"
+        "a margin of {margin_ms} ms is too short to cover clock drift: this lease needs at least {needed_ms} ms"
     )]
     MarginTooShort {
-        /// As configured.
         margin_ms: u64,
-        /// The least.
         needed_ms: u64,
     },
-    /// A span of nothing.
+    /// The renew interval is zero.
     #[error("the renew interval must be at least 1 ms")]
     NoInterval,
 }
 
 impl Terms {
-    /// Whether the spans fit each other.
+    /// Checks that the durations are consistent.
     pub fn check(&self) -> Result<(), BadTerms> {
         let (lease_ms, margin_ms) = (self.lease_ms, self.margin_ms);
         if self.renew_ms == 0 {
             return Err(BadTerms::NoInterval);
         }
-        // Its holder acts on it until a while before its end, however short the margin is.
+        // The holder stops acting before the lease ends, however short the margin is.
         let early_ms = margin_ms.max(AUTHORITY_EARLY_MS);
         let spans = [self.renew_ms, self.election_ms, self.commit_ms, early_ms];
         let needed_ms = spans.into_iter().fold(0, u64::saturating_add);

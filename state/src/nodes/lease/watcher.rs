@@ -1,4 +1,4 @@
-//! A node's look at the others: who was not renewed in time.
+//! Failure detection: finds the other nodes whose leases were not renewed in time.
 
 use std::collections::BTreeMap;
 
@@ -6,14 +6,12 @@ use crate::command::Command;
 use crate::ids::{NodeEpoch, NodeId};
 use crate::tables::State;
 
-/// A lease that is over by this node's clock.
+/// A lease that has expired by this node's clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Expire {
-    /// Whose.
     pub node: NodeId,
-    /// Which.
     pub epoch: NodeEpoch,
-    /// The renewal that it was counted from.
+    /// The log position of the renewal from which the lease was counted.
     pub last_renewal: u64,
 }
 
@@ -28,12 +26,12 @@ struct Watched {
     epoch: NodeEpoch,
     last_renewal: u64,
     lease_ms: u64,
-    /// Since when this lease is counted here.
+    /// The local time at which this node applied the renewal.
     since_ms: u64,
     due_ms: u64,
 }
 
-/// Wait before the end of a lease is proposed again.
+/// The delay before an expiry is proposed again.
 const RETRY_MS: u64 = 300;
 
 /// The machine that watches all other nodes' leases.
@@ -42,17 +40,16 @@ pub struct Watcher {
     me: NodeId,
     margin_ms: u64,
     nodes: BTreeMap<NodeId, Watched>,
-    /// Whether this node's own lease holds: one that can't renew its own does not judge others.
+    /// Whether this node's own lease is valid. A node that cannot renew its own lease does not expire others.
     holds: bool,
 }
 
 impl Watcher {
-    /// Watches nobody yet.
     pub fn new(me: NodeId, margin_ms: u64) -> Watcher {
         Watcher { me, margin_ms, nodes: BTreeMap::new(), holds: false }
     }
 
-    /// This node applied an entry, at `now_ms` at the latest.
+    /// Updates the watched leases after this node has applied an entry, at or before `now_ms`.
     pub fn applied(&mut self, now_ms: u64, state: &State) {
         let stands = |node: &NodeId| state.nodes.leases.get(node).is_some_and(|lease| lease.stands);
         self.nodes.retain(|node, _| stands(node));
@@ -70,8 +67,8 @@ impl Watcher {
         }
     }
 
-    /// Whether this node's own lease holds now. When it does again after it had not, the cluster has just stood still
-    /// for this node, and may have for the others: each gets its whole time once more.
+    /// Sets whether this node's own lease is valid. When it becomes valid again, every other node gets a full lease and
+    /// margin, because the same outage may have kept them from renewing.
     pub fn own_lease(&mut self, now_ms: u64, holds: bool) {
         if holds && !self.holds {
             let margin_ms = self.margin_ms;
@@ -83,12 +80,12 @@ impl Watcher {
         self.holds = holds;
     }
 
-    /// When it wants [`Watcher::handle_timeout`].
+    /// The time at which to call [`Watcher::handle_timeout`].
     pub fn poll_timeout(&self) -> Option<u64> {
         self.nodes.values().map(|watched| watched.due_ms).min().filter(|_| self.holds)
     }
 
-    /// The leases that are over.
+    /// Returns the leases that have expired.
     pub fn handle_timeout(&mut self, now_ms: u64) -> Vec<Expire> {
         if !self.holds {
             return Vec::new();
@@ -101,7 +98,7 @@ impl Watcher {
         over
     }
 
-    /// What is left of a node's lease, as far as can be known here; `None` if it has none.
+    /// An estimate of the time left on another node's lease, or `None` if it has none.
     pub fn remaining_ms(&self, now_ms: u64, node: NodeId) -> Option<u64> {
         let watched = self.nodes.get(&node)?;
         Some(watched.since_ms.saturating_add(watched.lease_ms).saturating_sub(now_ms))
@@ -121,7 +118,7 @@ mod tests {
         vec![Expire { node: NodeId(2), epoch: NodeEpoch(1), last_renewal }]
     }
 
-    /// Node 1, which saw both renew at 1,000 and holds its own.
+    /// The watcher of node 1, which has a valid lease and applied both nodes' renewals at 1,000.
     fn watching() -> (State, Watcher) {
         let state = leased();
         let mut watcher = Watcher::new(NodeId(1), 200);
@@ -136,7 +133,7 @@ mod tests {
         assert_eq!(watcher.poll_timeout(), Some(3_000));
         assert_eq!(watcher.handle_timeout(2_999), []);
         assert_eq!(watcher.handle_timeout(3_000), over(4));
-        assert_eq!(watcher.poll_timeout(), Some(3_300), "it is proposed again if nothing comes of it");
+        assert_eq!(watcher.poll_timeout(), Some(3_300), "the expiry is proposed again if it has no effect");
     }
 
     #[test]

@@ -177,7 +177,7 @@ fn a_higher_incarnation_ends_the_former_lease_and_is_up_with_its_first_renewal()
     assert!(matches!(applied.events[0].kind, EventKind::NodeDown(_, LeaseEnd::Restarted)));
     assert_eq!(state.nodes.records[&NodeId(1)].epoch, NodeEpoch(2));
     let begun_anew = LeaseRecord { stands: false, last_renewal: 0, attempt: 0, ..former };
-    assert_eq!(lease(&state, 1), begun_anew, "when it was lost is kept");
+    assert_eq!(lease(&state, 1), begun_anew, "the time of the loss is kept");
     let applied = run(&mut state, as_incarnation(2, propose(1, 0, renew(2, 1))));
     assert_eq!(names(&applied), ["node.up", "node.returned"]);
 }
