@@ -34,31 +34,32 @@ pub use account::{
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, Resold, Turn, WHOLE_TENANT};
 
-/// The replicated tables of billing.
+/// The replicated billing tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct BillingTables {
-    /// Money of the tenants that pay for calls.
+    /// The accounts of the tenants that are charged for calls.
     pub accounts: OrdMap<TenantId, Account>,
-    /// What calls have cost all tenants together, by currency.
+    /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
     pub provider_spend: OrdMap<String, Outlay>,
-    /// Derived: money that is set aside for the calls of each who makes them.
+    /// Derived: the credit reserved for active calls, by tenant, paying number and initiator.
     pub reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
-    /// The next CDR for each server that is told of them.
+    /// The sequence number of the next CDR to deliver, by CDR feed.
     pub feed_positions: OrdMap<String, u64>,
 }
 
-/// Later than any version of a rate deck.
+/// An upper bound for the start time of any rate deck version.
 const SINCE_MAX: u64 = 1_000_000_000_000_000 - 1;
 
 impl State {
-    /// The versions of a rate deck, the latest first.
+    /// The imported versions of a rate deck, latest first.
     pub fn rate_tables(&self, deck: &str) -> impl Iterator<Item = &RateTable> {
         let id = |since| (TenantId::PROVIDER, RateTable::id_of(deck, ClusterTime(since)));
         let rows = self.config.rate_tables.range(id(0)..id(SINCE_MAX)).rev();
         rows.map(|(_, table)| &**table)
     }
 
-    /// Something that stands in plans, and in none of the tenant's, though this needs it.
+    /// A paid feature that the resource needs and the tenant lacks: some plan includes it, but none of the tenant's
+    /// plans does.
     pub fn lacks<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
         if self.config.plans.is_empty() {
             return None;
@@ -74,7 +75,7 @@ impl State {
         one.features().into_iter().find(is_missing)
     }
 
-    /// Counts the money of a call, or counts it no longer.
+    /// Adds a call's reserved credit and free seconds to the derived totals (`sign` 1), or removes them (-1).
     pub(crate) fn set_aside(&mut self, call: &Call, sign: i64) {
         let free_s = call.free_s();
         if free_s > 0 {

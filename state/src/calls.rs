@@ -29,25 +29,24 @@ pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::Observer;
 
-/// The replicated tables of calls.
+/// The replicated call tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CallTables {
-    /// Calls that are up.
     pub active: OrdMap<CallId, Call>,
-    /// Their legs.
+    /// The legs of the active calls.
     pub legs: OrdMap<LegId, LegRecord>,
     /// Derived: callers' legs by the Call-ID of their INVITEs.
     pub by_sip_call_id: OrdMap<(String, LegId), ()>,
-    /// Derived: how many calls each extension has made that are up.
+    /// Derived: the number of active calls that each extension has placed.
     pub per_extension: OrdMap<(TenantId, String), u32>,
-    /// Derived: how many legs of calls each number has that is no carrier's.
+    /// Derived: the number of legs of each number, excluding carrier legs.
     pub legs_per_number: OrdMap<(TenantId, String), u32>,
-    /// Derived: calls that others hear, with those.
+    /// Derived: pairs of a monitored call and a supervisor's call that monitors it.
     pub monitors: OrdMap<(CallId, CallId), ()>,
 }
 
 impl State {
-    /// The calls of an extension that are up, and how many it may have.
+    /// The number of active calls that an extension has placed, and its limit.
     pub fn calls_made(&self, tenant: TenantId, number: &str) -> (u32, u32) {
         let made = self.calls.per_extension.get(&(tenant, number.to_owned())).copied().unwrap_or(0);
         let limit = self
@@ -56,19 +55,19 @@ impl State {
         (made, limit.unwrap_or(EXTENSION_CALLS))
     }
 
-    /// The call that a leg is of.
+    /// The call that a leg belongs to.
     pub fn call_of(&self, leg: LegId) -> Option<&Call> {
         self.calls.active.get(&self.calls.legs.get(&leg)?.call)
     }
 
-    /// Who hears the switch in a call: its caller, or whom he has put through.
+    /// The party that is in the call flow: the caller, or the party that was transferred into it.
     pub fn who_is_served<'a>(&'a self, call: &'a Call) -> &'a Party {
         let leg =
             call.bridge.keys().next().filter(|_| call.is_in_flow()).and_then(|leg| self.calls.legs.get(leg));
         leg.map_or(&call.from, |leg| &leg.party)
     }
 
-    /// The calls that began with an INVITE of this Call-ID: hardly ever more than one.
+    /// The calls that began with an INVITE with this Call-ID. There is rarely more than one.
     pub fn calls_from(&self, call_id: &str) -> impl Iterator<Item = &Call> {
         let from = (call_id.to_owned(), LegId(0));
         let legs = self.calls.by_sip_call_id.range(from..).take_while(move |((id, _), ())| id == call_id);

@@ -1,4 +1,4 @@
-//! Accounts: what tenants have, and how it came to that.
+//! Prepaid accounts: balances, spend counters, fraud blocks, plan subscriptions and ledger entries.
 
 use imbl::OrdMap;
 use jiff::Timestamp;
@@ -11,55 +11,56 @@ use crate::calls::Initiator;
 use crate::command::Principal;
 use crate::ids::*;
 
-/// The money of a tenant.
+/// A tenant's balance and billing counters.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Account {
-    /// What it has, with what is set aside for calls that are up.
+    /// Includes the credit that is reserved for active calls.
     #[n(1)]
     pub balance: Money,
-    /// How many entries its ledger has.
+    /// The number of ledger entries.
     #[n(2)]
     pub entries: u64,
-    /// What calls have cost today.
+    /// The cost of today's calls.
     #[n(3)]
     pub day: Period,
-    /// And this month.
+    /// The cost of this month's calls.
     #[n(4)]
     pub month: Period,
-    /// What extensions did today, and which of them are blocked.
+    /// Spend counters, fraud counters and blocks for the calls that extensions place themselves, by number.
     #[n(5)]
     pub callers: OrdMap<String, Caller>,
-    /// Countries that somebody has called.
+    /// The countries that the tenant has called.
     #[n(6)]
     pub countries: OrdMap<String, ()>,
-    /// Seconds of this month's free minutes that are used.
+    /// Seconds used of this month's free minutes.
     #[n(7)]
     pub free_s: u32,
-    /// When this month began; 0: none was opened yet.
+    /// The start of this month; 0 until the first month is opened.
     #[n(8)]
     pub month_begins: ClusterTime,
-    /// What is paid by the month, as it was had in this one.
+    /// The plans that the tenant has had during this month.
     #[n(9)]
     pub subscriptions: Vec<Subscription>,
-    /// Months that are over and wait for their invoices.
+    /// Closed months that are not yet invoiced.
     #[n(10)]
     pub closed: Vec<Month>,
-    /// How often its calls were rated anew.
+    /// The number of re-ratings so far. It detects a repeated or concurrent one.
     #[n(11)]
     pub corrected: u64,
-    /// As `callers`, for calls that others set off, by the number that pays. None of these is ever blocked.
+    /// Like `callers`, for calls that another party triggers, such as forwarded calls, by paying number. These entries
+    /// are never blocked.
     #[n(12)]
     pub led_on: OrdMap<String, Caller>,
 }
 
 impl Account {
-    /// The counts of a number as they are then.
+    /// A number's counters as of `now`.
     pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> Caller {
         let all = if initiator == Initiator::Payer { &self.callers } else { &self.led_on };
         all.get(number).copied().unwrap_or_default().at(now)
     }
 
-    /// The same, to count on.
+    /// A number's counters as of `now`, for updating.
     pub(crate) fn caller_mut(&mut self, number: &str, initiator: Initiator, now: ClusterTime) -> &mut Caller {
         let all = if initiator == Initiator::Payer { &mut self.callers } else { &mut self.led_on };
         let caller = all.entry(number.to_owned()).or_default();
@@ -68,17 +69,17 @@ impl Account {
     }
 }
 
-/// The paid calls that one number has up.
+/// The active charged calls of one paying number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Exposure {
-    /// How many ring or talk.
+    /// The number of attempts that are ringing or connected.
     pub calls: i64,
-    /// What is set aside for them.
+    /// The credit reserved for them.
     pub reserved: Money,
 }
 
 impl Exposure {
-    /// With another one added (1) or taken away (-1).
+    /// Adds (`sign` 1) or subtracts (-1) another exposure.
     pub(crate) fn with(self, other: Exposure, sign: i64) -> Exposure {
         let sum = |own: i64, other: i64| own.saturating_add(other.saturating_mul(sign));
         Exposure {
@@ -88,22 +89,22 @@ impl Exposure {
     }
 }
 
-/// What calls have cost all tenants together that pay the provider in one currency.
+/// The total cost of calls for all tenants that pay the provider directly in one currency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Outlay {
-    /// The day of UTC that counts, such as 20261224.
+    /// The UTC day that the totals refer to, such as 20261224.
     #[n(1)]
     pub day: u32,
-    /// What calls have cost that ended in it.
+    /// The cost of the calls that ended on that day.
     #[n(2)]
     pub today: Money,
-    /// And in its month.
+    /// The cost of the calls that ended in that day's month.
     #[n(3)]
     pub this_month: Money,
 }
 
 impl Outlay {
-    /// As it is then: a day or a month that is over counts no more.
+    /// The totals as of `now`: those of a past day or month are reset.
     #[must_use]
     pub fn at(self, now: ClusterTime) -> Outlay {
         let ms = i64::try_from(now.0).unwrap_or(i64::MAX);
@@ -119,53 +120,51 @@ impl Outlay {
     }
 }
 
-/// A call has another price now.
+/// The price difference of a re-rated call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Correction {
-    /// Whose account gets or pays the difference: the tenant's, or his reseller's.
+    /// The account that is credited or debited: the tenant's or its reseller's.
     #[n(1)]
     pub payer: TenantId,
-    /// The CDR's id.
+    /// The CDR's ID.
     #[n(2)]
     pub cdr: String,
-    /// The difference; below zero when it was too cheap.
+    /// Negative if the call was undercharged.
     #[n(3)]
     pub amount: Money,
 }
 
-/// A plan that a tenant has or had.
+/// A plan that a tenant has or had during a month.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Subscription {
-    /// Which.
+    /// The plan's name.
     #[n(1)]
     pub plan: String,
-    /// What a whole month of it costs.
+    /// The fee for a whole month.
     #[n(2)]
     pub monthly: Money,
-    /// Since when in this month.
+    /// The start of the subscription within this month.
     #[n(3)]
     pub since: ClusterTime,
-    /// Until when, if it is over.
+    /// The end of the subscription, if it has ended.
     #[n(4)]
     pub until: Option<ClusterTime>,
 }
 
-/// A month that is over.
+/// A closed billing month that awaits its invoice.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Month {
-    /// Its beginning.
     #[n(1)]
     pub from: ClusterTime,
-    /// Its end.
     #[n(2)]
     pub until: ClusterTime,
-    /// What was paid by the month in it.
+    /// The plans that the tenant had during the month.
     #[n(3)]
     pub subscriptions: Vec<Subscription>,
 }
 
 impl Month {
-    /// What a plan cost in it: its part of the month, to the nearest 1/1,000,000.
+    /// A plan's pro rata fee for this month, rounded to the nearest 0.000001.
     pub fn cost_of(&self, had: &Subscription) -> Money {
         let whole = i128::from(self.until.since_ms(self.from)).max(1);
         let until = had.until.unwrap_or(self.until).min(self.until);
@@ -174,69 +173,68 @@ impl Month {
         Money(i64::try_from(cost).unwrap_or(i64::MAX))
     }
 
-    /// What all of them cost.
+    /// The sum of all plan fees.
     pub fn cost(&self) -> Money {
         let costs = self.subscriptions.iter().map(|had| self.cost_of(had).0);
         Money(costs.fold(0, i64::saturating_add))
     }
 }
 
-/// A day or a month in the tenant's time zone. It is over when another one is opened by the log.
+/// A billing day or month in the tenant's time zone. It lasts until a committed command opens the next one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Period {
-    /// When the next one is to be opened; 0: none was yet.
+    /// When the next period is due; 0 until the first one is opened.
     #[n(1)]
     pub ends: ClusterTime,
-    /// What calls have cost that ended in it.
+    /// The cost of the calls that ended in the period.
     #[n(2)]
     pub spent: Money,
 }
 
-/// Until when a tenant's day and month last. Time zones are a matter of whoever proposes it.
+/// The bounds of a tenant's current day and month. The proposer computes them, so `apply` needs no time zone data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Periods {
-    /// Whose.
     #[n(1)]
     pub tenant: TenantId,
     /// The next midnight.
     #[n(2)]
     pub day_ends: ClusterTime,
-    /// The one with which the next month begins.
+    /// The midnight at which the next month begins.
     #[n(3)]
     pub month_ends: ClusterTime,
-    /// The one with which this month began.
+    /// The midnight at which this month began.
     #[n(4)]
     pub month_begins: ClusterTime,
 }
 
-/// An extension that calls outside.
+/// The spend and fraud counters of a number that pays for outbound calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Caller {
-    /// What its calls have cost today.
+    /// The cost of its calls today.
     #[n(1)]
     pub spent: Money,
-    /// Calls that it began in the minute from `since` on.
+    /// Outbound attempts in the minute that starts at `since`.
     #[n(2)]
     pub calls: u32,
-    /// Those of them that it may not make.
+    /// Attempts to barred numbers in the same minute.
     #[n(3)]
     pub barred: u32,
-    /// See `calls`.
+    /// The start of the current one-minute window.
     #[n(4)]
     pub since: ClusterTime,
-    /// Countries that it called today, and nobody of its tenant before.
+    /// The number of countries that it called today and that the tenant had never called before.
     #[n(5)]
     pub countries: u32,
-    /// It calls nobody outside until somebody lifts this.
+    /// While set, the extension cannot make outbound calls.
     #[n(6)]
     pub blocked: Option<Block>,
-    /// What its calls have cost in the hour that began with the first of them.
+    /// The cost of its calls in the hour that began with the first of them.
     #[n(7)]
     pub hour: Period,
 }
 
 impl Caller {
-    /// A minute or an hour that is over counts no more, and the next one begins.
+    /// Starts a new minute or hour window where the current one has expired.
     fn at(mut self, now: ClusterTime) -> Caller {
         if now.since_ms(self.since) >= 60_000 {
             (self.since, self.calls, self.barred) = (now, 0, 0);
@@ -248,40 +246,38 @@ impl Caller {
     }
 }
 
-/// Since when an extension is blocked, and why.
+/// A fraud block on an extension's outbound calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Block {
-    /// Since when.
     #[n(1)]
     pub since: ClusterTime,
-    /// Why.
     #[n(2)]
     pub why: Suspicion,
 }
 
-/// What a person hardly does, and a stolen password does.
+/// A calling pattern that suggests toll fraud with stolen credentials.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Suspicion {
-    /// Many calls to outside in a minute.
+    /// Too many outbound calls in a minute.
     #[n(1)]
     ManyCalls,
-    /// Many countries in a day that nobody of the tenant has called before.
+    /// Too many countries in a day that the tenant has never called before.
     #[n(2)]
     NewCountries,
-    /// Many calls in a minute to numbers that are not allowed.
+    /// Too many attempts in a minute to barred numbers.
     #[n(3)]
     BarredNumbers,
-    /// Many calls to outside at once.
+    /// Too many concurrent outbound calls.
     #[n(4)]
     CallsAtOnce,
-    /// Much money in an hour.
+    /// Too high a cost in an hour.
     #[n(5)]
     HighCost,
 }
 
 impl Suspicion {
-    /// For people.
+    /// A readable description. It is part of stored refusals, so the texts must not change.
     pub fn words(self) -> &'static str {
         match self {
             Suspicion::ManyCalls => "many calls in a minute",
@@ -293,49 +289,49 @@ impl Suspicion {
     }
 }
 
-/// A change of an account's balance as somebody asks for it.
+/// A requested change of an account's balance.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewEntry {
-    /// What it is.
     #[n(1)]
     pub kind: EntryKind,
-    /// Below zero when it is taken.
+    /// Negative for a debit.
     #[n(2)]
     pub amount: Money,
-    /// The id of the CDR that it is about, if any.
+    /// The ID of the related CDR; empty if there is none.
     #[n(3)]
     pub cdr: String,
-    /// Why, in somebody's words.
+    /// Free text.
     #[n(4)]
     pub reason: String,
 }
 
-/// What changes a balance.
+/// The kind of a ledger entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EntryKind {
-    /// The account was opened with it.
+    /// The opening balance.
     #[n(1)]
     Opening,
-    /// A call has cost it; with a reason: it was rated anew, and this is the difference.
+    /// The cost of a call or, if the entry has a reason, the difference after re-rating.
     #[n(2)]
     Call,
-    /// The tenant paid it in.
+    /// A payment by the tenant.
     #[n(3)]
     TopUp,
-    /// The provider gave it back.
+    /// A refund by the provider.
     #[n(4)]
     Refund,
-    /// The provider put something right.
+    /// A manual correction by the provider.
     #[n(5)]
     Adjustment,
-    /// An invoice took it.
+    /// The plan fees of a month.
     #[n(6)]
     Invoice,
 }
 
 impl EntryKind {
-    /// The provider's side of such an entry. One record holds both sides, so they can't differ.
+    /// The provider's side of such an entry in double-entry accounting. One record holds both sides, so they cannot
+    /// differ.
     pub fn contra_account(self) -> &'static str {
         match self {
             EntryKind::Opening => "opening_balances",
@@ -348,25 +344,21 @@ impl EntryKind {
     }
 }
 
-/// One change of an account's balance. None is ever changed: another one makes it good.
+/// One change of an account's balance. Entries are immutable: a later entry corrects a mistake.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct LedgerEntry {
-    /// Whose account.
     #[n(1)]
     pub tenant: TenantId,
     /// Counts up from 1 in each account.
     #[n(2)]
     pub number: u64,
-    /// When.
     #[n(3)]
     pub at: ClusterTime,
-    /// What was asked.
     #[n(4)]
     pub entry: NewEntry,
-    /// What there is since then.
+    /// The balance after this entry.
     #[n(5)]
     pub balance: Money,
-    /// Who did it.
     #[n(6)]
     pub author: Principal,
 }

@@ -1,4 +1,4 @@
-//! Servers of the provider that are told of each CDR.
+//! CDR feeds: delivery of every CDR to a provider's webhook or to files.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,46 +8,50 @@ use crate::bounds::{CDR_FEEDS_MAX, URI_MAX};
 use crate::config::{Edge, Resource, Unfit, check_name};
 use crate::tenants::device::Secret;
 
-/// Where CDRs are sent, in their order, each at least once. It begins with those that are made after it.
+/// A destination for CDRs: a webhook, or files on each node. The feed delivers every CDR that is written after its
+/// creation, in order and at least once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CdrFeed {
-    /// Such as `billing`.
+    /// Name. Identifies the feed: 1 to 63 letters, digits, `.`, `_` or `-`. Example: `"billing"`.
     #[n(1)]
     pub name: String,
-    /// `http://` or `https://`: they are posted there. Left out, each node writes them into files: a day's are
-    /// `cdrs/NAME/2026-12-24.csv` in its data directory.
+    /// Webhook URL. The `http://` or `https://` URL that Tandem posts CDRs to. If empty, each node writes one file per
+    /// UTC day in its data directory, such as `cdrs/NAME/2026-12-24.csv`. Example:
+    /// `"https://billing.example.com/cdrs"`.
     #[n(2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub url: String,
-    /// How they are written.
+    /// Format. The layout of the CDRs in a request body or file.
     #[n(3)]
     pub format: CdrFormat,
-    /// By which the server proves that they come from here; drawn when left out.
+    /// Signing secret. The key, 16 to 128 bytes long, of the HMAC-SHA256 signature in the `x-tandem-signature` header.
+    /// If omitted, a webhook feed keeps its secret, or gets a random one. Example: `"k3Jq8vXw2LpR7tYz"`.
     #[n(4)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
 }
 
-/// How CDRs are written.
+/// The layout of exported CDRs. `json` is `{"items": [...]}`, with each CDR as `/v1/cdrs` returns it. `csv` has a
+/// header row and one row per CDR. `classic` is tab-separated, with times in the tenant's time zone.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum CdrFormat {
-    /// `{"items": [...]}`, each as `/v1/cdrs` has it.
+    /// `{"items": [...]}`, with each CDR as `/v1/cdrs` returns it.
     #[default]
     #[n(1)]
     Json,
-    /// One line each, behind one with the names of the columns.
+    /// A header row, and one row per CDR.
     #[n(2)]
     Csv,
-    /// Tab separated, in the tenant's time.
+    /// Tab-separated, with times in the tenant's time zone.
     #[n(3)]
     Classic,
 }
 
 impl CdrFeed {
-    /// It is no server, but a folder at each node.
+    /// Whether the feed writes files on each node instead of posting to a webhook.
     pub fn is_of_files(&self) -> bool {
         self.url.is_empty()
     }
@@ -73,7 +77,7 @@ impl Resource for CdrFeed {
         let is_web = ["http://", "https://"].iter().any(|scheme| self.url.starts_with(scheme));
         let is_plain = self.url.bytes().all(|b| b.is_ascii_graphic());
         if self.is_of_files() {
-            // It is the name of a folder.
+            // The name is used as a directory name.
             return match self.name.starts_with('.') {
                 true => Err(Unfit::new("name", "begins with a dot")),
                 false => Ok(()),

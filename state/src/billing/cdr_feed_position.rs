@@ -1,4 +1,4 @@
-//! How far the servers are that are told of CDRs.
+//! Tracks how far each CDR feed has been delivered.
 
 use crate::apply::Step;
 use crate::archive::Stream;
@@ -9,7 +9,7 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
-    /// A new one begins with the next CDR; one that is gone is forgotten.
+    /// Matches the positions to the configured feeds. A new feed starts at the next CDR; a deleted feed is dropped.
     pub(crate) fn follow_feeds(&mut self) {
         let next = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
         let named: Vec<String> =
@@ -23,7 +23,7 @@ impl State {
             .collect();
     }
 
-    /// A server has taken all CDRs before this one.
+    /// Records that a feed has delivered all CDRs before `next`.
     pub(crate) fn feed_read(&mut self, _step: &mut Step<'_>, feed: &str, next: u64) -> Outcome {
         let made = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
         if next > made {

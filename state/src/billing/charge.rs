@@ -1,4 +1,5 @@
-//! What calls cost, by their attempts.
+//! Rating: the cost of each attempt, and the credit to reserve for it, with peak and off-peak prices, free minutes and
+//! resellers.
 
 use tandem_encoding::Record;
 
@@ -8,72 +9,72 @@ use crate::calls::{Attempt, Call, CallDirection};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
 
-/// What a call to outside costs, and how long it is paid already.
+/// The tariff of a charged attempt, and the second up to which it is paid.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Charge {
-    /// By which price list.
+    /// The name of the rate deck.
     #[n(1)]
     pub deck: String,
-    /// Its row.
+    /// The prefix of the matching rate.
     #[n(2)]
     pub prefix: String,
-    /// The price, as it was when the call began.
+    /// The tariff at the start of the call.
     #[n(3)]
     pub tariff: Tariff,
-    /// So many seconds after its answer nothing more is set aside for it: it ends.
+    /// Credit is reserved for this many seconds after the answer. The call ends then, unless the reservation is
+    /// extended.
     #[n(4)]
     pub paid_s: u32,
-    /// What kind of number it leads to.
+    /// The class of the called number.
     #[n(5)]
     pub class: NumberClass,
-    /// Since when that version of the price list is in force; 0: it is that of the configuration.
+    /// When the imported version of the rate deck took effect; 0 for rates from the configuration.
     #[n(6)]
     pub since: ClusterTime,
-    /// Other prices for a minute that begin later, in their order.
+    /// Later changes of the per-minute price, in chronological order.
     #[n(7)]
     pub turns: Vec<Turn>,
-    /// So many of its seconds are paid by free minutes. The log sets this.
+    /// The seconds that free minutes cover. Set by `apply`.
     #[n(8)]
     pub free_s: u32,
-    /// What the tenant's reseller pays for the same talk.
+    /// The reseller's charge for the same attempt.
     #[n(9)]
     pub resold: Option<Box<Resold>>,
 }
 
-/// The same call one level up.
+/// The charge for the same attempt one level up, to a reseller.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Resold {
-    /// Who pays here.
+    /// The reseller.
     #[n(1)]
     pub by: TenantId,
-    /// By which price. Until when it is paid, the tenant's charge says.
+    /// The reseller's tariff. The paid duration is the `paid_s` of the tenant's charge.
     #[n(2)]
     pub charge: Charge,
-    /// What it has cost, in the CDR.
+    /// The final cost; set in the CDR.
     #[n(3)]
     pub cost: Option<Money>,
 }
 
-/// From then on a minute costs this.
+/// A change of the per-minute price, such as from peak to off-peak.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Turn {
-    /// When.
     #[n(1)]
     pub at: ClusterTime,
-    /// See there.
+    /// The price from `at` on.
     #[n(2)]
     pub per_minute: Money,
 }
 
-/// In place of a payer's number: the limits of single numbers don't count.
+/// Stands in for a payer's number when per-number limits do not apply.
 pub const WHOLE_TENANT: &str = "";
 
-/// Nobody rings longer. What is set aside before an answer is enough for a talk that begins within it.
+/// An upper bound for the ring time. The reservation before the answer covers a call that is answered within it.
 const RINGS_MS: u64 = 600_000;
 
 impl Charge {
-    /// What talk of so many seconds costs that begins then. Each second has the price of its own time; free minutes count first, and
-    /// who begins with them pays for no connection.
+    /// The cost of `seconds` of talk time from `answer` on. Each second has the price of its own time. Free minutes are
+    /// used first, and a call that starts with them has no connection fee.
     pub fn price(&self, answer: ClusterTime, seconds: u32) -> Option<Money> {
         if self.free_s > 0 {
             let Some(rest) = seconds.checked_sub(self.free_s).filter(|rest| *rest > 0) else {
@@ -91,12 +92,12 @@ impl Charge {
         self.tariff.sum(sum + i128::from(per_minute.0) * i128::from(paid - counted))
     }
 
-    /// The number that is called pays it.
+    /// Whether the called DID pays, as a toll-free number does.
     pub fn is_inbound(&self) -> bool {
         self.class == NumberClass::Inbound
     }
 
-    /// Who else pays, from the tenant's own reseller upwards.
+    /// The resellers' charges, from the tenant's own reseller upwards.
     pub fn levels(&self) -> impl Iterator<Item = &Resold> {
         std::iter::successors(self.resold.as_deref(), |below| below.charge.resold.as_deref())
     }
@@ -106,7 +107,7 @@ impl Charge {
         Charge { tariff, free_s: 0, ..self.clone() }
     }
 
-    /// The most that it can cost when nobody has answered yet who was called then.
+    /// The highest possible cost of an unanswered attempt that began at `start`, whenever it is answered.
     fn most(&self, start: ClusterTime, seconds: u32) -> Option<Money> {
         if self.free_s > 0 {
             let rest = seconds.saturating_sub(self.free_s);
@@ -122,29 +123,30 @@ impl Charge {
 }
 
 impl Attempt {
-    /// It stands for the whole of a call from outside, at the price of the number that was called.
+    /// Whether this attempt represents a whole inbound call, rated by the called DID.
     pub fn is_inbound_charge(&self) -> bool {
         self.charge.as_ref().is_some_and(Charge::is_inbound)
     }
 
-    /// In a call of this direction it leads to outside.
+    /// Whether this attempt goes to the PSTN, in a call of the given direction.
     pub(crate) fn is_outbound(&self, of: CallDirection) -> bool {
         let is_call_out = of == CallDirection::Outbound || self.by.is_some();
         is_call_out && !self.trunk.is_empty() && self.to.number.starts_with('+')
     }
 
-    /// The seconds of talk that are billed, if it ends then: to the nearest one, and a started answer counts at least 1.
+    /// The billed seconds if the attempt ends at `end`: rounded to the nearest second, and at least 1 once answered.
     pub(crate) fn billed_s(&self, end: ClusterTime) -> u32 {
         self.answer.map_or(0, |answer| nearest_second(end.since_ms(answer)).max(1))
     }
 
-    /// What it has cost, if it ends then: never more than was set aside. `None`: it is free of charge, or was not answered.
+    /// The cost if the attempt ends at `end`, never more than was reserved. `None` if it is free or unanswered.
     pub(crate) fn cost(&self, end: ClusterTime) -> Option<Money> {
         let (charge, answer) = self.charge.as_ref().zip(self.answer)?;
         charge.price(answer, self.billed_s(end).min(charge.paid_s))
     }
 
-    /// What is set aside for it at the level of this charge, which is paid for so long.
+    /// The credit reserved for this attempt under `charge`, the tenant's or a reseller's, when it is paid up to
+    /// `paid_s`.
     fn set_aside(&self, charge: &Charge, paid_s: u32) -> Money {
         let amount = match (&self.end, self.answer) {
             (Some(_), None) => return Money(0),
@@ -156,13 +158,13 @@ impl Attempt {
     }
 }
 
-/// Half a second counts upwards.
+/// Rounds half a second up.
 pub(crate) fn nearest_second(ms: u64) -> u32 {
     u32::try_from(ms.saturating_add(500) / 1000).unwrap_or(u32::MAX)
 }
 
 impl Attempt {
-    /// Seconds of free minutes that it takes, or has taken.
+    /// The free seconds that this attempt has reserved or, once it has ended, used.
     pub(crate) fn free_s(&self) -> u32 {
         let free_s = self.charge.as_ref().map_or(0, |charge| charge.free_s);
         match &self.end {
@@ -173,12 +175,12 @@ impl Attempt {
 }
 
 impl Call {
-    /// Seconds of free minutes that are set aside for it.
+    /// The free seconds reserved for this call.
     pub(crate) fn free_s(&self) -> u32 {
         self.attempts.values().fold(0, |sum, attempt| sum.saturating_add(attempt.free_s()))
     }
 
-    /// What is set aside for each attempt, with the number of whoever pays it.
+    /// Each charged attempt's reservation, with its paying number.
     pub(crate) fn payments(&self) -> impl Iterator<Item = (&str, Exposure)> {
         self.attempts.values().filter_map(|attempt| {
             let charge = attempt.charge.as_ref()?;
@@ -187,7 +189,7 @@ impl Call {
         })
     }
 
-    /// What resellers have set aside for it.
+    /// The credit that resellers have reserved for this call.
     pub(crate) fn resale(&self) -> impl Iterator<Item = (TenantId, Money)> {
         self.attempts.values().flat_map(|attempt| {
             let levels =
@@ -210,7 +212,7 @@ impl Call {
 mod tests {
     use super::*;
 
-    /// 0.60 for a minute, from second 100 on 0.06, and from second 200 on 6.00.
+    /// 0.60 per minute, 0.06 from second 100, and 6.00 from second 200.
     fn charge(increments: &str) -> Charge {
         let increments = serde_json::from_str(&format!("{increments:?}")).unwrap();
         let tariff = Tariff { per_minute: Money(600_000), increments, ..Tariff::default() };
@@ -237,7 +239,7 @@ mod tests {
             (0, 100, "1.00"),
             (0, 101, "1.001"),
             (90_000, 20, "0.11"),
-            // The second that begins before the turn is dear, though it ends after it.
+            // A second that starts before the price change has the old price, although it ends after it.
             (99_500, 2, "0.011"),
             (150_000, 10, "0.01"),
             (190_000, 20, "1.01"),

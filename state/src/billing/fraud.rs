@@ -1,7 +1,9 @@
-//! Extensions that do outside what a person hardly does, and a stolen password does: they are told, and then blocked.
+//! Toll fraud detection: an extension whose outbound calls suggest stolen credentials raises a warning event, and is
+//! then blocked. Also opens the billing days and months.
 //!
-//! A blocked extension still reaches colleagues and help. Calls that others set off have the same limits, counted apart:
-//! more of them are refused until their window is over, and nobody is blocked for them (decision 0044).
+//! A blocked extension can still call other extensions and emergency numbers. Calls that another party triggers, such
+//! as forwarded calls, count separately against the same thresholds: the excess is refused until the window ends, and
+//! no extension is blocked for them (decision 0044).
 
 use std::collections::BTreeSet;
 
@@ -18,11 +20,11 @@ use crate::numbers::class::{NumberClass, country};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
-/// No day is longer than this, nor any month than 31 of them and an hour.
+/// Upper bounds for the length of a day and a month, with room for clock changes.
 const DAY_MS_MAX: u64 = 26 * 3_600_000;
 const MONTH_MS_MAX: u64 = 31 * 24 * 3_600_000 + 2 * 3_600_000;
 
-/// One figure of a number, and what a change adds to it.
+/// One fraud counter of a paying number: its value, what a change adds, and its threshold.
 #[derive(Clone, Copy)]
 struct Gauge {
     of: Suspicion,
@@ -31,11 +33,11 @@ struct Gauge {
     limit: i64,
 }
 
-/// What a change of a call adds for one number that pays.
+/// The usage that a call change adds for one paying number.
 struct Growth {
     payer: String,
     calls: u32,
-    /// Nobody of the tenant has called them before.
+    /// Countries that the tenant has never called before.
     countries: BTreeSet<String>,
     gauges: Vec<Gauge>,
 }
@@ -47,12 +49,12 @@ impl Gauge {
 }
 
 impl State {
-    /// Why an extension may call nobody outside.
+    /// The fraud block on an extension's outbound calls, if any.
     pub fn block_of(&self, tenant: TenantId, number: &str) -> Option<Block> {
         self.billing.accounts.get(&tenant)?.callers.get(number)?.blocked
     }
 
-    /// Refuses a change by which the calls that others set off would pass a limit.
+    /// Refuses a change if calls that another party triggers would exceed a fraud threshold.
     pub(crate) fn admits_others(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
         let is_others = |payer: &str| call.initiator(payer) == Initiator::Other;
         if !call.attempts.values().any(|one| one.charge.is_some() && is_others(call.payer(one))) {
@@ -68,7 +70,7 @@ impl State {
         Ok(())
     }
 
-    /// Counts what a change adds, before the tables have it.
+    /// Counts a change towards the fraud thresholds. Must run before the changed call is stored.
     pub(crate) fn watch_calls(&mut self, step: &mut Step<'_>, call: &Call) {
         for Growth { payer, calls, countries, gauges } in self.growth(self.calls.active.get(&call.id), call) {
             let Some(account) = self.billing.accounts.get_mut(&call.tenant) else { return };
@@ -82,7 +84,7 @@ impl State {
         }
     }
 
-    /// An extension tried to call a number that it may not call.
+    /// Counts an extension's attempt to call a barred number.
     pub(crate) fn watch_barred(&mut self, step: &mut Step<'_>, tenant: TenantId, caller: &str) {
         let pays = self.tenant(tenant).is_some_and(|config| config.account.is_some());
         let is_watched = pays && self.extension(tenant, caller).is_some();
@@ -93,7 +95,8 @@ impl State {
         judge(step, (tenant, caller), known, Gauge { of: Suspicion::BarredNumbers, before, more: 1, limit });
     }
 
-    /// The same by a transfer or an appointment. Usual numbers don't count: a callflow may ring them for a phone that may not call outside.
+    /// Counts barred attempts that come from a transfer or a scheduled call. The classes that are allowed by default do
+    /// not count: a call flow may dial them for a phone that is barred from the PSTN.
     pub(crate) fn watch_barred_attempts(&mut self, step: &mut Step<'_>, call: &Call) {
         let is_barred =
             |one: &&Attempt| one.end.as_ref().is_some_and(|end| end.cause == Cause::ClassNotAllowed);
@@ -111,7 +114,7 @@ impl State {
         }
     }
 
-    /// The PBX that has this extension or number.
+    /// The PBX behind this extension or DID, if any.
     fn pbx_at(&self, tenant: TenantId, payer: &str) -> Option<&Pbx> {
         let extension = match self.find::<Number>(tenant, payer).map(|number| &number.to) {
             Some(NumberTarget::Extension(extension)) => extension,
@@ -125,7 +128,7 @@ impl State {
         let Some((guard, account)) = guard.zip(self.billing.accounts.get(&call.tenant)) else {
             return Vec::new();
         };
-        // One that has ended when the log hears of it was refused, and rang nobody.
+        // An attempt that has already ended when it is first committed was refused, and never rang.
         let is_begun = |attempt: &&Attempt| {
             let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
             is_new && attempt.charge.is_some() && attempt.end.is_none()
@@ -171,14 +174,15 @@ impl State {
         }
         let known =
             self.billing.accounts.get_mut(&tenant).and_then(|account| account.callers.get_mut(number));
-        // What it spent today stays.
+        // Keep today's spend.
         known.into_iter().for_each(|known| *known = Caller { spent: known.spent, ..Caller::default() });
         step.event(Some(tenant), EventKind::ExtensionUnblocked(number.to_owned()));
         step.effects.push(Effect::Audit(format!("lift block of extension {name}/{number}")));
         Ok(Reply::Done)
     }
 
-    /// Those whose time has not come stay as they are: two may propose the same.
+    /// Opens the next day and month of each account. A period that has not ended stays as it is, because two nodes may
+    /// propose the same change.
     pub(crate) fn open_periods(&mut self, step: &mut Step<'_>, periods: &[Periods]) -> Outcome {
         let now = step.now;
         let fits = |ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
@@ -208,7 +212,7 @@ impl State {
     }
 }
 
-/// Warns when a figure reaches half of its limit, and blocks when it reaches the limit.
+/// Warns when a counter reaches half of its threshold, and blocks the extension when it reaches the threshold.
 fn judge(step: &mut Step<'_>, (tenant, number): (TenantId, &str), known: &mut Caller, gauge: Gauge) {
     let half = gauge.limit - gauge.limit / 2;
     if gauge.after() >= gauge.limit && known.blocked.is_none() {
@@ -224,7 +228,7 @@ fn count(items: usize) -> u32 {
 }
 
 impl Period {
-    /// The next one begins if this one is over. What was spent before the first one was opened counts in that.
+    /// Starts the next period if this one has ended. Spend from before the first period counts towards that period.
     fn turn(&mut self, now: ClusterTime, ends: ClusterTime) {
         if self.ends <= now {
             let spent = if self.ends == ClusterTime(0) { self.spent } else { Money(0) };
@@ -244,7 +248,7 @@ mod tests {
 
     const ACME: TenantId = TenantId(1);
 
-    /// 101 calls these numbers, one after the other. What was said of it, and how many calls there were.
+    /// Extension 101 calls these numbers in turn. Returns the fraud events and the number of accepted calls.
     fn calls(state: &mut State, numbers: impl Iterator<Item = String>) -> (Vec<&'static str>, usize) {
         let (mut told, mut made) = (Vec::new(), 0);
         for (number, id) in numbers.zip(1_000..) {
@@ -269,7 +273,7 @@ mod tests {
         let again = paid_attempt(&state, "+4930", 1);
         let refused = run_at(&mut state, 10_000, propose(1, 89, create_paid(9, again))).outcomes;
         assert_eq!(refused, [Err(Refusal::ExtensionBlocked("101".into()))]);
-        // Colleagues are no matter of money.
+        // Internal calls are not blocked.
         assert!(run(&mut state, propose(1, 90, create_call(1))).outcomes[0].is_ok());
         let lift = |seq| propose(1, seq, Command::LiftBlock { tenant: ACME, number: "101".into() });
         assert_eq!(run(&mut state, lift(91)).events[0].kind.name(), "extension.unblocked");
@@ -322,7 +326,7 @@ mod tests {
         run_at(&mut state, 20_000, propose(1, 81, end_call(5, change)));
         assert_eq!(spent(&state), [1, 1, 1]);
         run(&mut state, propose(1, 82, open(30_000, 90_000)));
-        assert_eq!(spent(&state), [1, 1, 1], "the first one has what was before it");
+        assert_eq!(spent(&state), [1, 1, 1], "the first period includes earlier spend");
         (0..12).for_each(|id| {
             run(&mut state, propose(1, 100 + id, refuse_call((50 + id).into(), Cause::ClassNotAllowed)));
         });
@@ -332,9 +336,9 @@ mod tests {
         assert_eq!(
             state.billing.accounts[&ACME].callers["101"].hour.spent,
             Money(100_000),
-            "its hour goes on"
+            "the hourly window continues"
         );
-        // Another node's word of the same day comes late.
+        // Another node's proposal for the same day arrives late.
         run_at(&mut state, 41_000, propose(1, 84, open(50_001, 90_000)));
         assert_eq!(state.billing.accounts[&ACME].day.ends, ClusterTime(50_000));
         assert!(run(&mut state, propose(1, 85, open(41_000, 90_000))).outcomes[0].is_err());
@@ -348,7 +352,7 @@ mod tests {
         state
     }
 
-    /// The events of the guard that a command brings; `None`: it is refused.
+    /// The fraud events that a command emits; `None` if it is refused.
     fn alerts(state: &mut State, at: u64, command: Command) -> Option<String> {
         let applied = run_at(state, at, propose(1, state.position + 500, command));
         let names = applied.events.iter().filter_map(|event| event.kind.name().strip_prefix("extension."));
@@ -363,7 +367,7 @@ mod tests {
         ] {
             let mut state = guarded(guard);
             let unanswered = calls(&mut state, (0..8).map(|n| format!("+4930{n}")));
-            assert_eq!(unanswered, (vec![], 8), "calls that are over and cost nothing don't count");
+            assert_eq!(unanswered, (vec![], 8), "calls that ended without cost do not count");
             let one = paid_attempt(&state, "+4930", 60);
             let told: Vec<_> =
                 (1..=5).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
@@ -401,7 +405,7 @@ mod tests {
                 let one =
                     Attempt { by: Some(party("101")), ..paid_attempt(&state, &format!("+4{id}555"), 60) };
                 let mut create = create_paid(id, one);
-                let Command::CreateCall { call, .. } = &mut create else { unreachable!("it makes a call") };
+                let Command::CreateCall { call, .. } = &mut create else { unreachable!("expected CreateCall") };
                 (call.direction, call.from) = (CallDirection::Inbound, party("+33123"));
                 alerts(&mut state, at, create)
             };

@@ -1,4 +1,4 @@
-//! Invoices that were written.
+//! Issued invoices.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,44 +9,45 @@ use crate::bounds::INVOICES_MAX;
 use crate::config::{Resource, Unfit};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 
-/// One month of a tenant. Its document is a file that all nodes have.
+/// A tenant's invoice for one month. Its document is a file that is replicated to all nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Invoice {
-    /// Counts up from 1 without gaps, over all tenants.
+    /// Invoice number. Consecutive from 1 across all tenants, padded to eight digits. Example: `"00000017"`.
     #[n(1)]
     pub number: String,
-    /// Whose.
+    /// Tenant ID. The tenant that is billed. Example: `1`.
     #[n(2)]
     #[schema(value_type = u32)]
     pub tenant: TenantId,
-    /// The month's beginning.
+    /// Period start. The start of the month, in milliseconds since the Unix epoch. Example: `1796083200000`.
     #[n(3)]
     #[schema(value_type = u64)]
     pub from: ClusterTime,
-    /// And its end.
+    /// Period end. The end of the month, in milliseconds since the Unix epoch. Example: `1798761600000`.
     #[n(4)]
     #[schema(value_type = u64)]
     pub until: ClusterTime,
-    /// What calls and plans have cost.
+    /// Total. The cost of the month's calls and plans. Example: `"42.50"`.
     #[n(5)]
     #[schema(value_type = String)]
     pub total: Money,
-    /// ISO 4217.
+    /// Currency. The ISO 4217 code of the total. Example: `"GBP"`.
     #[n(6)]
     pub currency: String,
-    /// What stands in it, as JSON.
+    /// Document hash. Identifies the JSON file with the invoice's contents. Example:
+    /// `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(7)]
     #[schema(value_type = String)]
     pub document: FileHash,
-    /// When it was written.
+    /// Issue time. When the invoice was issued, in milliseconds since the Unix epoch. Example: `1798761660000`.
     #[n(8)]
     #[schema(value_type = u64)]
     pub made: ClusterTime,
 }
 
 impl Invoice {
-    /// As it is written on paper: in order.
+    /// Formats an invoice number. The padding makes the keys sort in numeric order.
     pub(crate) fn number(number: u64) -> String {
         format!("{number:08}")
     }
@@ -64,7 +65,7 @@ impl Resource for Invoice {
         &self.number
     }
 
-    /// The log writes them, and nobody else.
+    /// Only `apply` creates invoices, so any attempt to configure one is refused.
     fn check(&self) -> Result<(), Unfit> {
         Err(Unfit::new("number", "is given by the switch"))
     }

@@ -1,4 +1,4 @@
-//! Who writes invoices.
+//! Invoice issuers: the provider's companies.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -7,25 +7,27 @@ use utoipa::ToSchema;
 use crate::bounds::{ISSUERS_MAX, SHOWN_NAME_MAX};
 use crate::config::{Resource, Unfit, check_name};
 
-/// The company that stands at the head of invoices.
+/// The company that issues invoices, as it appears in their header and footer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Issuer {
-    /// By which accounts name it, such as `tandem-ltd`.
+    /// Name. The name by which accounts refer to the issuer. Example: `"tandem-ltd"`.
     #[n(1)]
     pub name: String,
-    /// Its name and address, line by line.
+    /// Address. The company's name and postal address: 1 to 6 lines of up to 128 bytes each. Example: `["Provider
+    /// Ltd.", "1 Exchange Street", "London"]`.
     #[n(2)]
     pub address: Vec<String>,
-    /// What stands at the foot: tax number, bank account.
+    /// Footer. Up to 256 bytes of text at the bottom of an invoice, such as the tax number and bank account. Example:
+    /// `"VAT GB 123 4567 89"`.
     #[n(3)]
     pub foot: String,
 }
 
-/// Lines of an address.
+/// The maximum number of lines in an address.
 const LINES_MAX: usize = 6;
 
-/// Whether an address fits into an envelope's window.
+/// Checks that an address fits into an envelope's window.
 pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(), Unfit> {
     if lines.len() > LINES_MAX || lines.iter().any(|line| line.len() > SHOWN_NAME_MAX) {
         return Err(Unfit::new(field, format!("is more than {LINES_MAX} lines of {SHOWN_NAME_MAX} bytes")));

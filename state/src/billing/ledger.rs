@@ -1,4 +1,4 @@
-//! The ledger: each change of a balance is an entry, and nothing else changes one.
+//! The ledger: top-ups, refunds, adjustments and re-rating. A balance changes only through a ledger entry.
 
 use crate::apply::{Effect, Step};
 use crate::billing::money::Money;
@@ -10,7 +10,7 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
-    /// The opening balance counts once, when the account is made.
+    /// Creates the tenant's account if it has none yet. The opening balance is posted only then.
     pub(crate) fn open_account(&mut self, step: &mut Step<'_>, tenant: TenantId) {
         let Some(terms) = self.tenant(tenant).and_then(|config| config.account.as_deref()) else { return };
         let amount = terms.balance;
@@ -21,7 +21,7 @@ impl State {
         }
     }
 
-    /// What somebody asks for by hand. Nobody takes what calls that are up may need.
+    /// Posts a top-up, refund or adjustment. It cannot take credit that active calls have reserved.
     pub(crate) fn enter_by_hand(
         &mut self,
         step: &mut Step<'_>,
@@ -58,7 +58,8 @@ impl State {
         Ok(Reply::Entered(number, balance))
     }
 
-    /// Calls have other prices now. Whoever asks for it again, or at the same time, is refused: he did not know of the first.
+    /// Posts the differences of re-rated calls. `after` is the number of re-ratings that the proposer has seen, so a
+    /// repeated or concurrent request is refused.
     pub(crate) fn rerate(
         &mut self,
         step: &mut Step<'_>,
@@ -93,13 +94,13 @@ impl State {
             self.enter(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
         }
         self.billing.accounts.entry(tenant).or_default().corrected = after.saturating_add(1);
-        // A resold call has a correction at each level.
+        // A resold call has one correction for the tenant and one for the reseller.
         let calls = corrections.chunk_by(|one, next| one.cdr == next.cdr).count();
         step.effects.push(Effect::Audit(format!("rate {calls} calls of tenant {name} anew")));
         Ok(Reply::Done)
     }
 
-    /// Gives the entry's number, and what there is since then.
+    /// Posts an entry. Returns its number and the new balance.
     pub(crate) fn enter(&mut self, step: &mut Step<'_>, tenant: TenantId, entry: NewEntry) -> (u64, Money) {
         let warn_below = self.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below);
         let account = self.billing.accounts.entry(tenant).or_default();
@@ -181,7 +182,7 @@ mod tests {
         };
         let done = run(&mut state, propose(1, 90, anew(0)));
         assert_eq!((&done.outcomes[..], ledger(&done).len()), (&[Ok(Reply::Done)][..], 1));
-        // It is owed, whatever is left.
+        // The difference is owed even if it takes the balance below the credit limit.
         assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000));
         let again = run(&mut state, propose(1, 91, anew(0)));
         assert!(matches!(again.outcomes[0], Err(Refusal::Exists(_))), "{again:?}");
@@ -190,7 +191,7 @@ mod tests {
         let wrong =
             Command::Rerate { tenant, after: 1, corrections: vec![correction.clone(), stranger], reason };
         assert!(run(&mut state, propose(1, 92, wrong)).outcomes[0].is_err());
-        assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000), "all or none");
+        assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000), "corrections are atomic");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Amounts of money, and what a call costs: whole numbers of 1/1,000,000 of a currency's unit, never floats.
+//! Money, billing increments and tariffs. Amounts are integers in millionths of a currency unit, never floats.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,17 +7,17 @@ use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tandem_encoding::Record;
 
-/// An amount in 1/1,000,000 of the currency's unit; people write and read `1.25`.
+/// An amount in millionths of the currency's unit. Its text form is a decimal such as `1.25`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record)]
 pub struct Money(pub i64);
 
-/// Parts of a unit.
+/// Millionths in one currency unit.
 const MICROS: u64 = 1_000_000;
-/// Decimal places that people can write.
+/// The maximum number of decimal places in the text form.
 const PLACES: usize = 6;
 
 impl fmt::Display for Money {
-    /// At least two places: `-0.000005`, `1.50`.
+    /// Writes at least two decimal places: `-0.000005`, `1.50`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (sign, micros) = (if self.0 < 0 { "-" } else { "" }, self.0.unsigned_abs());
         let places = format!("{:06}", micros % MICROS);
@@ -26,9 +26,9 @@ impl fmt::Display for Money {
     }
 }
 
-/// A text that is no amount.
+/// The text is not a valid amount.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no amount such as \"12.50\", with {PLACES} decimal places at most")]
+#[error("{0:?} is not an amount such as \"12.50\", with at most {PLACES} decimal places")]
 pub struct NoMoney(String);
 
 impl FromStr for Money {
@@ -75,29 +75,29 @@ impl Visitor<'_> for Amount {
     }
 }
 
-/// How talk is counted, written `60/1`: its first 60 seconds are paid whole, and then each one.
+/// Billing increments. `60/1` bills the first 60 seconds in full, and then each second.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Increments {
-    /// The least that is paid, in seconds.
+    /// The first increment, which is the minimum billed duration.
     #[n(1)]
     pub first_s: u32,
-    /// What follows is paid in pieces of so many seconds.
+    /// Each subsequent increment.
     #[n(2)]
     pub then_s: u32,
 }
 
-/// No piece of talk is longer.
+/// The longest increment, in seconds.
 const INCREMENT_MAX: u32 = 3_600;
 
 impl Default for Increments {
-    /// Each second that begins.
+    /// Per-second billing.
     fn default() -> Increments {
         Increments { first_s: 1, then_s: 1 }
     }
 }
 
 impl Increments {
-    /// The seconds that are paid for so many of talk.
+    /// Rounds a duration up to the increments.
     pub fn paid(self, seconds: u32) -> u64 {
         let (first, then) = (u64::from(self.first_s), u64::from(self.then_s.max(1)));
         first + u64::from(seconds).saturating_sub(first).div_ceil(then) * then
@@ -123,43 +123,42 @@ impl<'de> Deserialize<'de> for Increments {
         let read = text.split_once('/').and_then(|(first, then)| Some((seconds(first)?, seconds(then)?)));
         let (first_s, then_s) = read.ok_or_else(|| {
             D::Error::custom(format!(
-                "{text:?} is no pair of seconds such as \"60/1\", each 1 to {INCREMENT_MAX}"
+                "{text:?} is not a pair of increments such as \"60/1\", each 1 to {INCREMENT_MAX} seconds"
             ))
         })?;
         Ok(Increments { first_s, then_s })
     }
 }
 
-/// What talking costs.
+/// The prices and increments that determine a call's cost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record)]
 pub struct Tariff {
-    /// For a minute.
     #[n(1)]
     pub per_minute: Money,
-    /// For being connected.
+    /// The connection fee.
     #[n(2)]
     pub connect: Money,
-    /// How talk is counted.
     #[n(3)]
     pub increments: Increments,
-    /// The least that an answered call costs.
+    /// The minimum charge for an answered call.
     #[n(4)]
     pub minimum: Money,
 }
 
 impl Tariff {
-    /// What an answered call of so many seconds costs, to the nearest 1/1,000,000 and half of that upwards. `None`: more than there is money.
+    /// The cost of an answered call of this duration, rounded half up to 0.000001. `None` on overflow.
     pub fn price(&self, seconds: u32) -> Option<Money> {
         self.sum(i128::from(self.per_minute.0) * i128::from(self.increments.paid(seconds)))
     }
 
-    /// The same for seconds that were added up, each with the price of a minute.
+    /// Like [`Tariff::price`], given the sum of each billed second's per-minute price.
     pub(crate) fn sum(&self, by_60: i128) -> Option<Money> {
         let talk = i64::try_from((by_60 + 30).div_euclid(60)).ok()?;
         Some(Money(self.connect.0.checked_add(talk)?).max(self.minimum))
     }
 
-    /// For how many seconds these funds last, `wanted` at most; `None`: not even for the first.
+    /// The seconds that `funds` pay for, up to `wanted` or the first increment, whichever is longer. `None` if they do
+    /// not cover the first increment.
     pub fn lasts(&self, funds: Money, wanted: u32) -> Option<u32> {
         let first = self.increments.first_s;
         let pays = |seconds: &u32| self.price(*seconds).is_some_and(|price| price <= funds);
@@ -213,7 +212,7 @@ mod tests {
             (minute, 61, "0.20"),
             (second, 1, "0.0502"),
             (second, 125, "0.075"),
-            // 30 seconds at least, but 0.75 at least too.
+            // The minimum charge of 0.75 exceeds the price of the billed seconds.
             (odd, 31, "0.75"),
             (odd, 49, "0.90"),
             // A third of a cent, rounded.

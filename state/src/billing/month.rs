@@ -1,4 +1,4 @@
-//! What a tenant pays by the month: plans, each for as long as it was had; and the invoice, which is written once.
+//! Monthly billing: plan subscriptions with pro rata fees, free minutes, and issuing each invoice exactly once.
 
 use crate::apply::{Effect, Step};
 use crate::billing::money::Money;
@@ -8,11 +8,11 @@ use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
-/// Months of an account that wait for their invoice; later ones go with the last of them.
+/// The maximum number of closed months that an account keeps until they are invoiced. Further months are not recorded.
 const CLOSED_MAX: usize = 24;
 
 impl State {
-    /// The tenant's plans are as its configuration says, from now on.
+    /// Starts and ends the tenant's subscriptions, as of now, to match its configured plans.
     pub(crate) fn subscribe(&mut self, step: &Step<'_>, tenant: TenantId) {
         let plans = self.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
         let wanted: Vec<(String, Money)> =
@@ -36,14 +36,14 @@ impl State {
         (name.to_owned(), plan.map_or(Money(0), |plan| plan.monthly))
     }
 
-    /// Free seconds of an account in a month, and to which numbers.
+    /// The tenant's plan that includes free minutes, if any.
     pub(crate) fn free_plan(&self, tenant: TenantId) -> Option<&Plan> {
         let terms = self.tenant(tenant)?.account.as_deref()?;
         let mut plans = terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
         plans.find(|plan| plan.free_minutes > 0)
     }
 
-    /// Free seconds that are left this month for calls to numbers of this class.
+    /// The free seconds left this month for calls to numbers of this class.
     pub fn free_left(&self, tenant: TenantId, class: crate::NumberClass) -> u32 {
         let Some(plan) = self.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
             return 0;
@@ -53,7 +53,8 @@ impl State {
         (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
     }
 
-    /// Why a tenant's account can't go yet, with the tenant or alone, or change its currency: money or an invoice would be lost.
+    /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
+    /// or an invoice would be lost.
     pub(crate) fn unsettled(&self, tenant: TenantId) -> Option<String> {
         let account = self.billing.accounts.get(&tenant)?;
         if account.balance != Money(0) {
@@ -70,7 +71,8 @@ impl State {
         (gets_invoices && (is_used || !account.closed.is_empty())).then(|| why.to_owned())
     }
 
-    /// A month is over: it waits for its invoice. The next one begins with the plans that are had, at their present prices.
+    /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current
+    /// prices.
     pub(crate) fn close_month(&mut self, tenant: TenantId, from: ClusterTime, until: ClusterTime) {
         let had = self
             .billing
@@ -89,8 +91,8 @@ impl State {
         }
     }
 
-    /// Writes the invoice of a month that is over, with the next number, and takes what its plans cost. Without a document there is
-    /// none: nothing was used. Asked again, it is refused.
+    /// Issues the invoice of a closed month with the next number, and debits the plan fees. A month without usage has
+    /// no `document` and gets no invoice. A repeated request is refused.
     pub(crate) fn invoice(
         &mut self,
         step: &mut Step<'_>,
@@ -183,7 +185,7 @@ mod tests {
         opened.outcomes[0].clone().unwrap();
     }
 
-    /// An account with these plans in prices for a month, in a month of ten days that begins at once.
+    /// An account on the plan `basic`, at the start of a month of ten days. The plan `fax` exists too.
     fn state() -> State {
         let mut state = paying("100.00");
         let issuer = Issuer { name: "us".into(), address: vec!["We".into()], foot: String::new() };
@@ -205,12 +207,12 @@ mod tests {
         let day = |day: u64| 1_000 + day * DAY;
         with_plans(&mut state, day(5), &["basic", "fax"]);
         with_plans(&mut state, day(8), &["fax"]);
-        assert!(run(&mut state, invoice(900, day(10), 0)).outcomes[0].is_err(), "the month is not over");
+        assert!(run(&mut state, invoice(900, day(10), 0)).outcomes[0].is_err(), "the month is still open");
         open(&mut state, day(10), day(20));
         let applied = run(&mut state, invoice(901, day(10), 500_000));
-        // 8 days of 10.00, and 5 of 3.00.
+        // 8 of 10 days at 10.00, and 5 of 10 days at 3.00.
         assert_eq!(ledger(&applied)[0].entry.amount.to_string(), "-9.50");
-        assert!(run(&mut state, invoice(902, day(10), 0)).outcomes[0].is_err(), "it is written once");
+        assert!(run(&mut state, invoice(902, day(10), 0)).outcomes[0].is_err(), "a month is invoiced only once");
         open(&mut state, day(20), day(30));
         run(&mut state, invoice(903, day(20), 0));
         let written: Vec<(String, String)> = (state.all_of::<Invoice>(TenantId::PROVIDER))
@@ -235,7 +237,7 @@ mod tests {
             ConfigChange::put("", Plan { name: name.into(), currency: "JPY".into(), ..Plan::default() })
         };
         assert!(refusal(&mut state, in_yen("basic")).unwrap().contains("tenant acme, who pays by it"));
-        assert_eq!(refusal(&mut state, in_yen("fax")), None, "nobody has it");
+        assert_eq!(refusal(&mut state, in_yen("fax")), None, "no tenant has this plan");
     }
 
     #[test]
@@ -299,7 +301,7 @@ mod tests {
             )
         };
         assert_eq!(talk(&mut state, 10, 61, Some(1)), Err(Refusal::NoCredit));
-        assert_eq!(talk(&mut state, 11, 60, None), Ok(None), "nobody answered");
+        assert_eq!(talk(&mut state, 11, 60, None), Ok(None), "an unanswered call has no cost");
         assert_eq!(talk(&mut state, 12, 60, Some(45)), Ok(Some(Money(0))));
         assert_eq!(state.free_left(ACME, crate::NumberClass::International), 15);
         assert_eq!(talk(&mut state, 13, 16, Some(1)), Err(Refusal::NoCredit));

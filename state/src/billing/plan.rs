@@ -1,4 +1,4 @@
-//! Plans: what tenants pay each month beside their calls.
+//! Plans: monthly fees, free minutes and paid features.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::Step;
@@ -13,28 +13,30 @@ use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
 
-/// A monthly price, and the free minutes that come with it.
+/// A subscription with a monthly fee, which can include free minutes and paid features.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Plan {
-    /// Such as `basic`.
+    /// Name. The name by which accounts refer to the plan. Example: `"basic"`.
     #[n(1)]
     pub name: String,
-    /// ISO 4217: that of the tenants who have it.
+    /// Currency. An ISO 4217 code. It must be the currency of every tenant on the plan. Example: `"GBP"`.
     #[n(2)]
     pub currency: String,
-    /// For a whole month, such as `"10.00"`. Who begins or ends in the middle of one pays his part of it.
+    /// Monthly fee. The price of a whole month. A part of a month is charged pro rata. Example: `"10.00"`.
     #[n(3)]
     #[schema(value_type = String)]
     pub monthly: Money,
-    /// Talk in a month that costs nothing, with no fee for the connection.
+    /// Free minutes. Minutes of talk time per month that cost nothing and have no connection fee, up to 50,000,000.
+    /// Example: `100`.
     #[n(4)]
     pub free_minutes: u32,
-    /// To which numbers; `domestic` when left out.
+    /// Free number classes. The classes of destination that the free minutes apply to.
     #[n(5)]
     pub free_classes: Vec<NumberClass>,
-    /// Kinds of callflow steps that come with it, such as `voicemail`. What stands in any plan can be used only by tenants who have one
-    /// with it: in callflows, and by codes, forwards and numbers that lead to such a step.
+    /// Paid features. The kinds of call-flow step that the plan includes. Once any plan lists a step, only tenants with
+    /// such a plan can use it, whether in a call flow or through a feature code, forward or number that leads to it.
+    /// Example: `["voicemail", "follow"]`.
     #[n(6)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub features: Vec<String>,
@@ -53,7 +55,7 @@ impl Default for Plan {
     }
 }
 
-/// Minutes of a month in which a thousand people talk all the time.
+/// Enough for a thousand calls that last the whole month.
 const FREE_MINUTES_MAX: u32 = 50_000_000;
 
 impl Resource for Plan {

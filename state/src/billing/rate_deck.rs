@@ -1,4 +1,5 @@
-//! Price lists.
+//! Rate decks: call prices by prefix, with peak hours and markup. Used for billing tenants and for least-cost routing
+//! (LCR).
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::step::Schedule;
@@ -12,49 +13,53 @@ use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
 
-/// What calls to outside cost, by the number that is called: the row with the longest prefix has the price.
+/// Call prices by the prefix of the called number. The rate with the longest matching prefix applies.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RateDeck {
-    /// Such as `retail-gbp`.
+    /// Name. The name by which accounts, trunks and other decks refer to the deck. Example: `"retail-gbp"`.
     #[n(1)]
     pub name: String,
-    /// ISO 4217: whoever pays by it has an account in that.
+    /// Currency. An ISO 4217 code. It must be the currency of every tenant that is billed by the deck. Example:
+    /// `"GBP"`.
     #[n(2)]
     pub currency: String,
-    /// A number that no row fits can't be called.
+    /// Rates. Up to 5,000 rates; import larger decks from CSV. A number without a matching rate cannot be called.
     #[n(3)]
     pub rates: Vec<Rate>,
-    /// Outside of these hours the `off_peak` price of a rate counts, by the clock of the tenant who calls. It is written as that of the callflow step
-    /// `schedule`.
+    /// Peak hours. Outside these hours, in the calling tenant's time zone, a rate's `off_peak` price applies. The
+    /// format is that of the call-flow step `schedule`. If omitted, `per_minute` always applies.
     #[n(4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub peak: Option<Schedule>,
-    /// Tenants who pay by it may call where every carrier costs more than they pay.
+    /// Allow calls below cost. Tenants on this deck may call a number even if every carrier costs more than they pay.
     #[n(5)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub below_cost: bool,
-    /// Numbers that it has no price for cost what another deck says, and so much more. A price of its own counts where its prefix is as long.
+    /// Markup. Prices numbers from another deck's rates and peak hours, plus a percentage. A rate of this deck takes
+    /// precedence if its prefix is at least as long.
     #[n(6, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub markup: Option<Markup>,
 }
 
-/// Prices that follow those of a carrier.
+/// Derives prices from another rate deck, such as a carrier's, by adding a percentage.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Markup {
-    /// The rate deck whose prices count.
+    /// Base rate deck. The deck whose prices are marked up. It must have the same currency, and no markup of its own.
+    /// Example: `"carrier-a"`.
     #[n(1)]
     pub on: String,
-    /// What is added to each, such as `"20"`.
+    /// Percentage. The percentage that is added to each price, from 0 to 1000. Results are rounded up to 0.000001.
+    /// Example: `"20"`.
     #[n(2)]
     #[schema(value_type = String)]
     pub percent: Money,
 }
 
 impl Markup {
-    /// The price of another deck as this one has it. What is not whole is rounded up.
+    /// Marks up a rate of the base deck, rounding each price up.
     pub fn applied(&self, rate: Rate) -> Rate {
         let more = |Money(amount)| {
             let percent = i128::from(self.percent.0) + HUNDRED;
@@ -72,41 +77,43 @@ impl Markup {
     }
 }
 
-/// Percent, as an amount has them.
+/// 100 percent, in the millionths of [`Money`].
 const HUNDRED: i128 = 100_000_000;
 
-/// A row of a price list.
+/// The prices for one prefix in a rate deck.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Rate {
-    /// How the numbers begin, such as `+4490`.
+    /// Prefix. The start of the E.164 numbers that the rate applies to. Example: `"+4420"`.
     #[n(1)]
     pub prefix: String,
-    /// For a minute, such as `"0.012"`.
+    /// Price per minute. The price of 60 billed seconds, with up to six decimal places. Example: `"0.012"`.
     #[n(2)]
     #[schema(value_type = String)]
     pub per_minute: Money,
-    /// For being connected; nothing when left out.
+    /// Connection fee. Charged once for an answered call. If omitted, there is none. Example: `"0.10"`.
     #[n(3)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub connect: Money,
-    /// How talk is counted: `"60/1"` is 60 seconds at least, and then each one. `"1/1"` when left out.
+    /// Billing increments. The first and the subsequent increment, each 1 to 3600 seconds: `60/1` bills at least 60
+    /// seconds, and then each second. If omitted, `1/1` applies. Example: `"60/1"`.
     #[n(4)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub increments: Increments,
-    /// The least that an answered call costs.
+    /// Minimum charge. The least that an answered call costs. If omitted, there is no minimum. Example: `"0.05"`.
     #[n(5)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub minimum: Money,
-    /// What kind of number it is. Left out, the switch knows premium rate, satellite and other such numbers by itself, and the rest by
-    /// their country.
+    /// Number class. The class of these numbers. If omitted, Tandem recognises premium-rate, satellite and similar
+    /// numbers from built-in tables, and classifies the rest by country.
     #[n(6)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub class: Option<NumberClass>,
-    /// For a minute outside of the deck's `peak` hours.
+    /// Off-peak price. The price per minute outside the deck's `peak` hours. If omitted, `per_minute` applies. Example:
+    /// `"0.006"`.
     #[n(7)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
@@ -114,13 +121,13 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// What a call costs by it.
+    /// The tariff at the peak price.
     pub fn tariff(&self) -> Tariff {
         let Rate { per_minute, connect, increments, minimum, .. } = *self;
         Tariff { per_minute, connect, increments, minimum }
     }
 
-    /// Nobody is paid for calling.
+    /// Whether any price is negative, which is invalid.
     pub fn is_below_zero(&self) -> bool {
         let Rate { per_minute, connect, minimum, off_peak, .. } = self;
         let amounts = [per_minute, connect, minimum].into_iter().chain(off_peak);
@@ -207,7 +214,7 @@ impl Resource for RateDeck {
 }
 
 impl RateDeck {
-    /// The row of a number: the one with the longest prefix.
+    /// The rate with the longest prefix that matches the number.
     pub fn rate(&self, number: &str) -> Option<&Rate> {
         let lengths = (1..=number.len()).rev();
         let mut prefixes = lengths.filter_map(|length| number.get(..length));
@@ -225,7 +232,7 @@ pub(crate) fn check_currency(currency: &str) -> Result<(), Unfit> {
     Err(Unfit::new("currency", "is no ISO 4217 code, such as GBP"))
 }
 
-/// A rate deck or a plan has the currency of all tenants who pay by it.
+/// Checks that a rate deck or plan has the currency of every tenant that uses it.
 pub(crate) fn check_currency_of_payers(state: &State, of: &Reference, currency: &str) -> Result<(), Unfit> {
     let tenants = state.referring_to(TenantId::PROVIDER, of).filter(|by| by.kind == Kind::Tenant);
     let mut payers = tenants.filter_map(|by| state.tenant_by_name(&by.key));
@@ -290,7 +297,7 @@ mod tests {
         assert_eq!(serde_json::to_string(&rate).unwrap(), row);
         assert_eq!(rate.tariff().price(61).unwrap().to_string(), "0.0122");
         for odd in [r#"{"prefix":"+44"}"#, r#"{"prefix":"+44","per_minut":"1"}"#] {
-            assert!(serde_json::from_str::<Rate>(odd).is_err(), "{odd}: it would be free");
+            assert!(serde_json::from_str::<Rate>(odd).is_err(), "{odd}: calls would be free");
         }
     }
 }

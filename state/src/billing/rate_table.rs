@@ -1,4 +1,4 @@
-//! Imported price lists: each is a version of a rate deck from some time on.
+//! Imported rate deck versions, each of which takes effect at a given time.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,31 +8,33 @@ use crate::bounds::RATE_TABLES_MAX;
 use crate::config::{Kind, Reference, Resource, Unfit};
 use crate::ids::{ClusterTime, FileHash};
 
-/// A version of a rate deck. Its rows are in a file that all nodes have.
+/// An imported version of a rate deck. Its rates are in a file that is replicated to all nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RateTable {
-    /// The deck and `since`: see [`RateTable::id_of`].
+    /// ID. The deck's name, `@`, and `since` padded to 15 digits. Example: `"carrier-a@001798761600000"`.
     #[n(1)]
     pub id: String,
-    /// Of which rate deck.
+    /// Rate deck. The name of the deck that this is a version of. Example: `"carrier-a"`.
     #[n(2)]
     pub deck: String,
-    /// Calls that begin then or later have these prices, until a later one comes into force.
+    /// Effective time. In milliseconds since the Unix epoch. Calls that start at or after it use these rates, until a
+    /// later version takes effect. Example: `1798761600000`.
     #[n(3)]
     #[schema(value_type = u64)]
     pub since: ClusterTime,
-    /// How many prefixes it has.
+    /// Rate count. The number of prefixes in this version. Example: `25000`.
     #[n(4)]
     pub rows: u32,
-    /// The encoded [`Rates`](crate::billing::rates::Rates).
+    /// File hash. Identifies the file with the encoded rates. Example:
+    /// `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(5)]
     #[schema(value_type = String)]
     pub file: FileHash,
 }
 
 impl RateTable {
-    /// In the order of time for each deck. No name of a deck has an `@`.
+    /// The IDs of one deck sort by time. A deck's name cannot contain `@`.
     pub fn id_of(deck: &str, since: ClusterTime) -> String {
         format!("{deck}@{:015}", since.0)
     }

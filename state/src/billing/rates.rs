@@ -1,4 +1,5 @@
-//! A price list of any length. Its rows are packed, so that each node can have those of many carriers at hand.
+//! A compact longest-prefix table for rate decks of any size, so that each node can keep many carriers' rates in
+//! memory.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +9,13 @@ use crate::billing::money::{Money, Tariff};
 use crate::config::Rate;
 use crate::numbers::class::NumberClass;
 
-/// Rates by the prefix of the number that is called.
+/// Rates by the prefix of the called number.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Rates {
-    /// Different prices; there are far fewer of them than prefixes.
+    /// The distinct prices, of which there are far fewer than prefixes.
     #[n(1)]
     prices: Vec<Price>,
-    /// In the order of their keys.
+    /// Sorted by key.
     #[n(2)]
     rows: Vec<Row>,
 }
@@ -31,14 +32,14 @@ struct Price {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 struct Row {
-    /// A 1 and then the digits of the prefix, as one number: so a shorter prefix is a tenth.
+    /// The prefix's digits after a leading 1, as one integer. Dividing by 10 drops the last digit.
     #[n(1)]
     key: u64,
     #[n(2)]
     price: u32,
 }
 
-/// Digits of a number in E.164 form.
+/// The maximum number of digits in an E.164 number.
 const DIGITS_MAX: usize = 15;
 
 fn key_of(number: &str) -> Option<u64> {
@@ -52,7 +53,7 @@ fn prefix_of(key: u64) -> String {
 }
 
 impl FromIterator<Rate> for Rates {
-    /// Of two rows with the same prefix the later one counts.
+    /// If two rates have the same prefix, the later one wins.
     fn from_iter<T: IntoIterator<Item = Rate>>(rates: T) -> Rates {
         let (mut prices, mut rows): (BTreeMap<Price, u32>, BTreeMap<u64, u32>) = Default::default();
         for rate in rates {
@@ -71,17 +72,16 @@ impl FromIterator<Rate> for Rates {
 }
 
 impl Rates {
-    /// How many rows there are.
+    /// The number of prefixes.
     pub fn len(&self) -> usize {
         self.rows.len()
     }
 
-    /// Whether it has a price for nobody.
     pub fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
-    /// The row of a number: the one with the longest prefix.
+    /// The rate with the longest prefix that matches the number.
     pub fn rate(&self, number: &str) -> Option<Rate> {
         self.rate_by(key_of(number)?)
     }
@@ -100,8 +100,8 @@ impl Rates {
         None
     }
 
-    /// What is another price than in a former list, by the prefixes of both: a number that had the price of a shorter prefix is
-    /// compared with that.
+    /// The price differences from a former version, over the prefixes of both. A prefix that one version lacks is
+    /// compared with its longest match there.
     pub fn changes<'a>(&'a self, former: &'a Rates) -> impl Iterator<Item = PriceChange> + 'a {
         let mut keys: Vec<u64> = self.rows.iter().chain(&former.rows).map(|row| row.key).collect();
         keys.sort_unstable();
@@ -115,27 +115,27 @@ impl Rates {
     }
 }
 
-/// What becomes of the price of numbers that begin so.
+/// The change in price for one prefix between two versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PriceChange {
-    /// Such as `+44`.
     pub prefix: String,
-    /// `None`: they are new.
+    /// `None` if the prefix had no rate.
     pub before: Option<Rate>,
-    /// `None`: they can't be called any more.
+    /// `None` if the new version has no rate for the prefix.
     pub after: Option<Rate>,
 }
 
-/// So long a talk is taken to compare prices.
+/// The call duration at which prices are compared.
 pub const USUAL_TALK_S: u32 = 180;
 
 impl Rate {
-    /// What three minutes cost: by that one price is compared with another.
+    /// The cost of a three-minute call, by which rates are compared.
     pub fn usual_price(&self) -> Money {
         self.tariff().price(USUAL_TALK_S).unwrap_or(Money(i64::MAX))
     }
 
-    /// By three minutes; where these cost the same, by shorter talks, which other increments make dearer; then by the price off peak.
+    /// Compares the cost of a three-minute call, then that of shorter calls, where increments matter, and then the
+    /// off-peak price.
     pub fn is_dearer_than(&self, other: &Rate) -> bool {
         let prices = |rate: &Rate| {
             let talks =
@@ -169,7 +169,7 @@ mod tests {
         assert_eq!([of("+12345678901"), of("+1999")], [some("+1234", "0.20"), some("+1", "0.01")]);
         assert_eq!([of("+49"), of("101"), of("+"), of("")], [None, None, None, None]);
         assert_eq!(of("+123456789012345678"), some("+1234", "0.20"));
-        assert_eq!(of("+0071"), some("+007", "9.00"), "zeros count");
+        assert_eq!(of("+0071"), some("+007", "9.00"), "leading zeros are significant");
     }
 
     #[test]

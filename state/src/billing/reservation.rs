@@ -1,4 +1,5 @@
-//! Money of tenants: what is set aside for calls that are up, and what those have cost when they end.
+//! Prepaid credit control: reserves credit for active calls within the balance, spend limits and spend caps, and
+//! settles their cost when they end.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +13,13 @@ use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-/// Whose limit it is that stands in the way of everybody.
+/// The suffix that marks a refusal as caused by the provider's spend cap.
 pub(crate) const OF_ALL: &str = "of all tenants";
-/// So long a call is paid ahead, where the funds allow it.
+/// The reservation interval: a call is paid this far ahead if the funds allow it.
 pub const STRETCH_S: u32 = 60;
 
 impl State {
-    /// What somebody of a tenant can still spend.
+    /// The amount that one number of a tenant can still spend, under all limits.
     pub fn left(&self, tenant: TenantId, caller: &str) -> Money {
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let Some(terms) = terms else { return Money(i64::MAX) };
@@ -26,7 +27,7 @@ impl State {
         all.map(|(left, _)| left).min().unwrap_or_default().max(Money(0))
     }
 
-    /// Why the log would refuse a call at this price now, if it would.
+    /// The refusal that `apply` would give now for a call with this charge, if any.
     pub fn refuses(
         &self,
         tenant: TenantId,
@@ -45,12 +46,12 @@ impl State {
         own.chain(above).find_map(|(cost, purse)| within(cost, purse).err())
     }
 
-    /// The reseller of a tenant, if it has one.
+    /// The tenant's reseller, if it has one.
     pub fn reseller(&self, tenant: TenantId) -> Option<TenantId> {
         self.tenants.by_name.get(&self.tenant(tenant)?.reseller).copied()
     }
 
-    /// What a tenant can still spend: its balance and credit, without what is set aside.
+    /// A tenant's available credit: its balance plus its credit limit, less reservations.
     pub fn funds(&self, tenant: TenantId) -> Money {
         let credit = self.tenant(tenant).and_then(|config| config.account.as_ref());
         let credit = credit.map_or(0, |account| account.credit_limit.0);
@@ -59,7 +60,7 @@ impl State {
         Money(balance.saturating_add(credit).saturating_sub(reserved))
     }
 
-    /// How much all callers of a tenant together can still spend, with what is said of each purse that is empty.
+    /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
     fn purses(&self, tenant: TenantId, terms: &Terms) -> [(Money, Refusal); 5] {
         let reserved = self.tenants.usage.get(&tenant).map_or(Money(0), |usage| usage.reserved);
         let spent =
@@ -76,7 +77,8 @@ impl State {
         ]
     }
 
-    /// What the provider's own cap leaves to all tenants together, for who pays him and no reseller: today, and this month.
+    /// The amounts left under the provider's spend cap, today and this month. The cap applies only to tenants without a
+    /// reseller.
     fn left_to_all(&self, tenant: TenantId) -> [Money; 2] {
         let everything = [Money(i64::MAX); 2];
         let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else {
@@ -97,12 +99,12 @@ impl State {
         [left(cap.daily, Some(spent.today), reserved), left(cap.monthly, Some(spent.this_month), reserved)]
     }
 
-    /// What the provider's own caps leave to who pays him; `None`: nothing is capped.
+    /// The amount left under the provider's spend cap; `None` if no cap applies to the tenant.
     pub fn capped(&self, tenant: TenantId) -> Option<Money> {
         self.left_to_all(tenant).into_iter().min().filter(|left| *left < Money(i64::MAX))
     }
 
-    /// A call has cost this tenant something.
+    /// Counts a call's cost towards the provider's spend cap, unless the tenant pays a reseller.
     fn note_outlay(&mut self, tenant: TenantId, cost: Money) {
         let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else { return };
         let currency = config.currency.clone();
@@ -112,7 +114,7 @@ impl State {
         self.billing.provider_spend.insert(currency, spent);
     }
 
-    /// The same for one caller.
+    /// The amount left under one number's daily limit, with the refusal for exceeding it.
     fn purse_of(&self, tenant: TenantId, terms: &Terms, caller: &str) -> (Money, Refusal) {
         let Some(limit) = terms.spend_limits.extension_daily.filter(|_| caller != WHOLE_TENANT) else {
             return (Money(i64::MAX), Refusal::NoCredit);
@@ -132,7 +134,8 @@ impl State {
         self.billing.reservations.get(&(tenant, payer.to_owned(), initiator)).copied().unwrap_or_default()
     }
 
-    /// Whether a tenant can pay what its call needs more now, and may. Of who has no account nothing is asked.
+    /// Checks that the tenant may make the call's new attempts, and can pay for the additional reservation. Also
+    /// allocates free minutes. A tenant without an account is not charged.
     pub(crate) fn affords(&self, former: &Call, call: &mut Call) -> Result<(), Refusal> {
         let terms = self.tenant(call.tenant).and_then(|config| config.account.as_deref());
         let (tenant, direction) = (call.tenant, call.direction);
@@ -159,7 +162,7 @@ impl State {
                 (Some(_), _) => {}
             }
         }
-        // Who pays no more has still to pay what he began.
+        // A tenant whose account was removed must still pay for the attempts that it began.
         let none = Terms::default();
         let terms = terms.unwrap_or(&none);
         self.give_free(former, call);
@@ -193,7 +196,7 @@ impl State {
         Ok(())
     }
 
-    /// Free minutes count first: each attempt gets as many of them as are left, up to what it is paid for.
+    /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
     fn give_free(&self, former: &Call, call: &mut Call) {
         let Some(plan) = self.free_plan(call.tenant) else { return };
         let used = self.billing.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
@@ -209,7 +212,7 @@ impl State {
         }
     }
 
-    /// Takes what an attempt has cost; forgets the price if there is no account that pays it.
+    /// Debits an attempt's cost. Clears the CDR's cost if the tenant has no account.
     pub(crate) fn settle(&mut self, step: &mut Step<'_>, cdr: &mut Cdr, initiator: Initiator) {
         self.settle_resale(step, cdr);
         let Some((cost, account)) = cdr.cost.zip(self.billing.accounts.get_mut(&cdr.tenant)) else {
@@ -233,7 +236,7 @@ impl State {
         self.enter(step, cdr.tenant, of_call(cost, &cdr.id));
     }
 
-    /// Each level pays its own price.
+    /// Debits each reseller at its own rate.
     fn settle_resale(&mut self, step: &mut Step<'_>, cdr: &mut Cdr) {
         let Some((charge, answer)) = cdr.charge.as_mut().zip(cdr.answer) else { return };
         let seconds = cdr.billed_s.min(charge.paid_s);
@@ -259,7 +262,7 @@ fn of_call(cost: Money, cdr: &str) -> NewEntry {
     NewEntry { kind: EntryKind::Call, amount, cdr: cdr.to_owned(), reason: String::new() }
 }
 
-/// What a limit leaves; everything where there is none.
+/// The amount left under a limit; the maximum amount if there is no limit.
 fn left(limit: Option<Money>, spent: Option<Money>, reserved: Money) -> Money {
     let spent = spent.unwrap_or_default().0.saturating_add(reserved.0);
     limit.map_or(Money(i64::MAX), |limit| Money(limit.0.saturating_sub(spent)))
@@ -269,7 +272,7 @@ fn within(more: Money, (left, refusal): (Money, Refusal)) -> Result<(), Refusal>
     if more > left.max(Money(0)) { Err(refusal) } else { Ok(()) }
 }
 
-/// What a call needs more than before, or less, by the number that pays it.
+/// The change in a call's reservations, positive or negative, by paying number.
 pub(crate) fn more_by_payer<'a>(former: Option<&'a Call>, call: &'a Call) -> BTreeMap<&'a str, Exposure> {
     let mut more: BTreeMap<&str, Exposure> = BTreeMap::new();
     for (call, sign) in [(Some(call), 1), (former, -1)] {
@@ -313,7 +316,7 @@ mod tests {
             (Err(Refusal::NoCredit), Money(50_000))
         );
 
-        // The second minute can't be paid either, and then it can: the other call was never answered.
+        // The second minute is refused at first, and granted once the other call has ended unanswered.
         let longer = || Command::Checkpoint {
             call: CallId(1),
             epoch: CallEpoch(1),
@@ -365,7 +368,7 @@ mod tests {
         assert_eq!(state.billing.accounts[&ACME].balance, Money(1_000_000));
     }
 
-    /// The tenant may spend so much.
+    /// Sets the tenant's spend limits.
     fn limit(state: &mut State, limits: SpendLimits) {
         let mut config = state.tenant(ACME).unwrap().clone();
         config.account.as_mut().unwrap().spend_limits = limits;
@@ -414,7 +417,7 @@ mod tests {
         run_at(&mut state, 30_000, propose(1, 301, ended));
         assert!(
             matches!(call(&mut state, 5, one.clone()), Err(Refusal::SpendLimit(_))),
-            "what is spent counts"
+            "settled cost counts towards the cap"
         );
         capped(&mut state, 71, "0.30");
         assert!(call(&mut state, 6, one).is_ok());
@@ -428,7 +431,7 @@ mod tests {
         assert!(matches!(call(&mut state, 1, premium), Err(Refusal::ClassNotAllowed(_))));
     }
 
-    /// What `acme` pays by 0.10 a minute costs its reseller, `globex`, 0.04.
+    /// `acme` pays 0.10 per minute, and its reseller `globex` pays 0.04.
     fn resold(balance: &str) -> State {
         let mut state = paying("9.00");
         let mut terms = state.tenant(ACME).unwrap().account.clone().unwrap();
@@ -455,7 +458,7 @@ mod tests {
         let mut state = resold("9.00");
         let attempt = resold_attempt(&state);
         call(&mut state, 1, attempt).unwrap();
-        // As accounts that talk on credit have it.
+        // A zero balance, as is usual for accounts that call on credit.
         for id in [ACME, TenantId(2)] {
             state.billing.accounts.get_mut(&id).unwrap().balance = Money(0);
         }
@@ -479,9 +482,9 @@ mod tests {
         let mut state = resold("0.09");
         let one = resold_attempt(&state);
         let unsold = paid_attempt(&state, "+49301234", 60);
-        assert!(matches!(call(&mut state, 9, unsold), Err(Refusal::Invalid { .. })), "the reseller pays too");
+        assert!(matches!(call(&mut state, 9, unsold), Err(Refusal::Invalid { .. })), "the reseller must be charged too");
         assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
-        assert_eq!(call(&mut state, 3, one.clone()), Err(Refusal::NoCredit), "the tenant has enough");
+        assert_eq!(call(&mut state, 3, one.clone()), Err(Refusal::NoCredit), "the reseller is out of credit, although the tenant is not");
         let gone = ConfigChange::remove::<crate::config::Tenant>("globex", "globex");
         assert!(run(&mut state, propose(1, 299, configure(vec![gone]))).outcomes[0].is_err());
         let ended = run_at(&mut state, 30_000, propose(1, 300, end_call(1, change(attempt_of(&one, 60)))));

@@ -1,4 +1,4 @@
-//! What all calls to outside together may cost.
+//! Spend caps: the provider's limits on the total cost of all tenants' calls.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,19 +9,22 @@ use crate::billing::money::Money;
 use crate::bounds::SPEND_CAPS_MAX;
 use crate::config::{Resource, Unfit};
 
-/// A limit for all tenants together that pay in one currency, whatever their own limits are. Days and months are those of UTC.
+/// A limit on the total cost of calls for all tenants that pay in one currency, regardless of their own limits. It uses
+/// UTC days and months.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SpendCap {
-    /// ISO 4217.
+    /// Currency. The ISO 4217 code of the tenants that the cap applies to. Example: `"GBP"`.
     #[n(1)]
     pub currency: String,
-    /// In a day, such as `"2000.00"`.
+    /// Daily cap. The most that calls may cost in a UTC day, including reserved credit. If omitted, there is no daily
+    /// cap. Example: `"2000.00"`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub daily: Option<Money>,
-    /// In a month.
+    /// Monthly cap. The most that calls may cost in a UTC month, including reserved credit. If omitted, there is no
+    /// monthly cap. Example: `"30000.00"`.
     #[n(3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]

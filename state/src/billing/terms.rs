@@ -1,4 +1,4 @@
-//! How a tenant pays for calls to outside, and what it may spend there.
+//! A tenant's account settings: rate decks, credit limit, spend limits, fraud thresholds, plans and invoicing.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -11,114 +11,131 @@ use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
 
-/// How a tenant pays.
+/// A tenant's prepaid account: how its calls are rated, limited and invoiced.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Terms {
-    /// What the account is opened with, such as `"25.00"`. It counts once, when the account is made.
+    /// Opening balance. Used only when the account is created; later changes have no effect. If omitted, it is zero.
+    /// Example: `"25.00"`.
     #[n(1)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub balance: Money,
-    /// How far the balance may go below zero.
+    /// Credit limit. How far the balance may go below zero. If omitted, it is zero. Example: `"100.00"`.
     #[n(2)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub credit_limit: Money,
-    /// By which price list, in the tenant's currency. A number without a price can't be called.
+    /// Rate deck. The deck that rates outbound calls, in the tenant's currency. A number without a rate cannot be
+    /// called. Example: `"retail-gbp"`.
     #[n(3)]
     pub rate_deck: String,
-    /// Which kinds of numbers may be called: `domestic`, `international` and `mobile` when left out.
+    /// Allowed number classes. The classes of destination that the tenant may call. If omitted, these are `domestic`,
+    /// `international` and `mobile`.
     #[n(4)]
     #[serde(default = "usual")]
     pub allow: Vec<NumberClass>,
-    /// What may be spent in a day and in a month.
+    /// Spend limits. Daily and monthly limits on the cost of calls.
     #[n(5)]
     #[serde(default, skip_serializing_if = "is_default")]
     pub spend_limits: SpendLimits,
-    /// When an extension is taken for stolen.
+    /// Fraud detection. The thresholds at which an extension is blocked for suspected toll fraud.
     #[n(6)]
     #[serde(default, skip_serializing_if = "is_default")]
     pub guard: Guard,
-    /// `account.low` is told when the balance goes below this.
+    /// Low balance threshold. Tandem emits `account.low` when the balance falls below this amount. If omitted, there is
+    /// no warning. Example: `"5.00"`.
     #[n(7)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub warn_below: Option<Money>,
-    /// What it pays each month beside its calls.
+    /// Plans. The names of the tenant's monthly plans. At most one of them may include free minutes. Example:
+    /// `["basic"]`.
     #[n(8)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub plans: Vec<String>,
-    /// Whom it gets invoices from; left out, there are none.
+    /// Invoicing. The issuer, recipient and tax rate of the monthly invoices. If omitted, the tenant gets no invoices.
     #[n(9)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invoices: Option<Billing>,
-    /// The price list for calls that carriers bring, by the tenant's number that is called. A number without a price is free.
+    /// Inbound rate deck. The deck that rates inbound calls by the called DID, as for toll-free numbers. A DID without
+    /// a rate is free. If omitted, all inbound calls are free. Example: `"toll-free"`.
     #[n(10)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inbound_rate_deck: Option<String>,
 }
 
-/// What stands on a tenant's invoices.
+/// The issuer, recipient and tax rate of a tenant's invoices.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Billing {
-    /// Who writes them.
+    /// Issuer. The name of the issuer that the invoices come from. Example: `"tandem-ltd"`.
     #[n(1)]
     pub issuer: String,
-    /// The tenant's name and address, line by line.
+    /// Billing address. The tenant's name and postal address: up to 6 lines of up to 128 bytes each. Example: `["Acme
+    /// Ltd.", "2 Main Street", "London"]`.
     #[n(2)]
     #[serde(default)]
     pub address: Vec<String>,
-    /// Where they are sent; nowhere when left out.
+    /// Email address. The address that invoices are sent to. If empty, they are not sent. Example:
+    /// `"accounts@example.com"`.
     #[n(3)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub email: String,
-    /// Tax that all prices contain, in percent such as `"20"`.
+    /// Tax rate. The tax that all prices include, in percent from 0 to 100. If omitted, it is zero. Example: `"20"`.
     #[n(4)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub tax_percent: Money,
 }
 
-/// What calls to outside may cost; what is left out has no limit. Days and months are those of the tenant's time zone.
+/// Limits on the cost of a tenant's calls, including reserved credit. Days and months are those of the tenant's time
+/// zone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SpendLimits {
-    /// In a day.
+    /// Daily limit. The most that the tenant's calls may cost in a day. If omitted, there is no limit. Example:
+    /// `"50.00"`.
     #[n(1)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub daily: Option<Money>,
-    /// In a month.
+    /// Monthly limit. The most that the tenant's calls may cost in a month. If omitted, there is no limit. Example:
+    /// `"500.00"`.
     #[n(2)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub monthly: Option<Money>,
-    /// Of each extension in a day.
+    /// Daily limit per extension. The most that each extension's outbound calls may cost in a day. It also applies to
+    /// each number whose call flow or queue dials out. If omitted, there is no limit. Example: `"20.00"`.
     #[n(3)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub extension_daily: Option<Money>,
 }
 
-/// What one extension does outside before it is blocked; half of it is told as an event.
+/// Toll fraud thresholds for the outbound calls of each extension. Tandem emits `extension.suspected` at half of a
+/// threshold, and blocks the extension at the threshold. Each must be greater than zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Guard {
-    /// Calls that it begins in a minute; 30 when left out.
+    /// Calls per minute. The threshold for outbound call attempts in one minute. If omitted, it is 30; for a PBX trunk,
+    /// three per channel and at least 30. Example: `30`.
     #[n(1)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls_per_minute: Option<u32>,
-    /// Countries in a day that nobody of the tenant has called before; 10 when left out.
+    /// New countries per day. The threshold for countries called in one day that the tenant has never called before. If
+    /// omitted, it is 10. Example: `10`.
     #[n(2)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub new_countries: Option<u32>,
-    /// Calls to outside that it has at once; not watched when left out.
+    /// Concurrent calls. The threshold for outbound calls that are ringing or connected. If omitted, it is not checked.
+    /// Example: `6`.
     #[n(3)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls_at_once: Option<u32>,
-    /// What its calls cost in an hour, with all that is set aside for those that are up; not watched when left out.
+    /// Cost per hour. The threshold for the cost of calls in one hour, including the credit reserved for active calls.
+    /// If omitted, it is not checked. Example: `"10.00"`.
     #[n(4)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
@@ -204,7 +221,7 @@ impl Terms {
         std::iter::once(&self.rate_deck).chain(&self.inbound_rate_deck)
     }
 
-    /// What they name.
+    /// The rate decks, plans and issuer that these settings refer to.
     pub(crate) fn refers_to(&self) -> impl Iterator<Item = Reference> {
         let to = |kind, key: &String| Reference { kind, key: key.clone() };
         let deck = self.decks().map(move |deck| to(Kind::RateDeck, deck));
@@ -213,7 +230,7 @@ impl Terms {
         deck.chain(plans).chain(issuer)
     }
 
-    /// Whether everything is in the tenant's currency, and no two plans have free minutes.
+    /// Checks that the decks and plans are in the tenant's currency, and that at most one plan has free minutes.
     pub(crate) fn goes_with(&self, state: &State, currency: &str) -> Result<(), Unfit> {
         let mut decks = self.decks().filter_map(|name| state.find::<RateDeck>(TenantId::PROVIDER, name));
         let plans = || self.plans.iter().filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));

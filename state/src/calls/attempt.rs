@@ -1,4 +1,4 @@
-//! Whom calls tried, how each try ended, and the records that come of them.
+//! Call attempts, their hangup causes and media quality, and the CDRs that they become.
 
 use serde::Serialize;
 use tandem_encoding::Record;
@@ -9,140 +9,142 @@ use crate::billing::money::Money;
 use crate::ids::*;
 use crate::trunks::Carried;
 
-/// One try of one destination: what becomes a CDR.
+/// One try of one destination within a call. It becomes one CDR.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Attempt {
     /// Counts up from 1 within the call.
     #[n(1)]
     pub number: u32,
-    /// Who is tried.
     #[n(2)]
     pub to: Party,
-    /// When it began.
     #[n(3)]
     pub start: ClusterTime,
-    /// When it was answered.
     #[n(4)]
     pub answer: Option<ClusterTime>,
-    /// When and how it ended; one without an end is ended by `EndCall` at its stamp.
+    /// If unset, `EndCall` ends the attempt at the command's timestamp.
     #[n(5)]
     pub end: Option<AttemptEnd>,
-    /// Media figures, once known.
+    /// Media statistics, once known.
     #[n(6)]
     pub quality: Option<Quality>,
-    /// By which trunk, if it goes to outside or came from there.
+    /// The trunk of an outbound or inbound attempt; otherwise empty.
     #[n(7, since = 2)]
     pub trunk: String,
-    /// Who put the caller through to outside: that is his call, and not the caller's.
+    /// The party that forwarded or transferred the caller to the PSTN. The attempt is that party's outbound call, not
+    /// the caller's.
     #[n(8, since = 2)]
     pub by: Option<Party>,
-    /// What it costs; `None`: nothing.
+    /// `None` if the attempt is free.
     #[n(9, since = 2)]
     pub charge: Option<Charge>,
-    /// How each carrier took it, in the order in which they were asked.
+    /// The result from each carrier, in the order in which they were tried.
     #[n(10, since = 2)]
     pub carriers: Vec<Carried>,
 }
 
-/// How an attempt ended.
+/// When and why an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AttemptEnd {
-    /// When.
     #[n(1)]
     pub at: ClusterTime,
-    /// Why.
     #[n(2)]
     pub cause: Cause,
 }
 
-/// Why a call or attempt ended. Its SIP status and reason are looked up in `switching::refusal`.
+/// Why a call or attempt ended. `switching::refusal` maps it to a SIP status and reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
-    /// A party hung up after talking.
+    /// The call was answered, and one of the parties hung up.
     #[n(1)]
     NormalClearing,
-    /// The caller gave up before an answer.
+    /// The caller hung up before the call was answered.
     #[n(2)]
     Cancelled,
-    /// Another phone or destination answered.
+    /// Another phone or destination answered the call first.
     #[n(3)]
     AnsweredElsewhere,
-    /// 486 or 600.
+    /// The destination was busy: it responded with 486 or a 6xx status such as 600, the extension is on DND or has call
+    /// waiting disabled, or the queue was full.
     #[n(4)]
     Busy,
-    /// 603, or 480 from the phone while it rang.
+    /// The destination rejected the call: it responded with 603, 607 or 608, or the extension blocks this caller.
     #[n(5)]
     Declined,
-    /// Rang to the end.
+    /// The destination did not answer before the ring timeout, or responded with 480 or 487.
     #[n(6)]
     NoAnswer,
-    /// No binding.
+    /// The called extension has no registered phone.
     #[n(7)]
     NotRegistered,
-    /// No such number.
+    /// The dialled number does not exist or no carrier takes it, or the destination responded with 404, 484, 485 or
+    /// 604.
     #[n(8)]
     UnknownNumber,
-    /// The phone or carrier could not be reached (timeout, transport error).
+    /// The phone or carrier could not be reached or stopped responding: a timeout, a transport error, an expired
+    /// session timer, or a response such as 408, 502, 503 or 504.
     #[n(9)]
     Unreachable,
-    /// It answered with another failure.
+    /// The destination responded with a failure status that no other cause covers, such as 500.
     #[n(10)]
     Failed,
-    /// A limit of the tenant.
+    /// A limit was reached, such as the concurrent calls or call rate of the tenant or extension, or the channels of
+    /// the trunks.
     #[n(11)]
     LimitReached,
-    /// Not permitted.
+    /// The call is not permitted, for example because the tenant's plans lack the feature, or the destination responded
+    /// with 401, 403 or 407.
     #[n(12)]
     Forbidden,
-    /// A common codec or media type was not found.
+    /// The parties have no codec or media type in common, or the destination responded with 415, 488 or 606.
     #[n(13)]
     MediaNotAcceptable,
-    /// No media at all for the configured time.
+    /// Tandem ended the call because no media arrived within the media timeout.
     #[n(14)]
     NoMedia,
-    /// The longest allowed duration.
+    /// Tandem ended the call because it reached the maximum call duration.
     #[n(15)]
     MaxDuration,
-    /// The session timer ran out.
+    /// This cause is reserved for an expired session timer (RFC 4028); Tandem reports such calls as `unreachable`.
     #[n(16)]
     SessionExpired,
-    /// An operator or tenant admin ended it.
+    /// An operator or a tenant administrator ended the call.
     #[n(17)]
     AdminHangup,
-    /// The node was stopped.
+    /// The node ended the call because it was shutting down, or refused it because it was draining.
     #[n(18)]
     NodeShutdown,
-    /// The node was lost.
+    /// The node that handled the call failed, and no other node could take the call over.
     #[n(19)]
     NodeLost,
-    /// An error of ours.
+    /// Tandem could not handle the call because of an internal error, or because the node was at its call capacity.
     #[n(20)]
     Internal,
-    /// The account can't pay it, or no longer.
+    /// The account had too little credit to start the call, or ran out of credit during it.
     #[n(21, since = 2)]
     NoCredit,
-    /// The tenant's price list has no price for that number.
+    /// The tenant's rate deck has no rate for the dialled number.
     #[n(22, since = 2)]
     NoRate,
-    /// No more may be spent today or this month.
+    /// A spend limit or the provider's spend cap was reached, or forwarded calls or queue callbacks exceeded a fraud
+    /// threshold.
     #[n(23, since = 2)]
     SpendLimit,
-    /// The tenant may not call numbers of that kind.
+    /// The tenant or extension is not allowed to call numbers of this class, such as premium-rate numbers.
     #[n(24, since = 2)]
     ClassNotAllowed,
-    /// The extension may call nobody outside until its block is lifted.
+    /// Fraud detection has blocked the extension's outbound calls, and the block has not been lifted.
     #[n(25, since = 2)]
     ExtensionBlocked,
-    /// Every carrier costs more than the tenant pays.
+    /// Every carrier for the number costs more than the tenant pays, and the rate deck does not allow calls below cost.
     #[n(26, since = 2)]
     BelowCost,
 }
 
-/// Media figures of an attempt, the worse of both directions.
+/// The media quality of an attempt, for the worse of the two directions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Quality {
-    /// Mean opinion score times 100.
+    /// Mean opinion score (MOS) times 100.
     #[n(1)]
     pub mos_x100: u16,
     /// Packets lost per million.
@@ -151,7 +153,7 @@ pub struct Quality {
     /// Interarrival jitter (RFC 3550) in microseconds.
     #[n(3)]
     pub jitter_us: u32,
-    /// Longest silence on the wire in milliseconds.
+    /// The longest gap between packets, in milliseconds.
     #[n(4)]
     pub longest_gap_ms: u32,
     /// Packets from the caller.
@@ -162,102 +164,88 @@ pub struct Quality {
     pub callee_packets: u64,
 }
 
-/// An authenticated call refused before any target was tried, or one for help that took place without a quorum.
+/// An authenticated call that was refused before any target was tried, or an emergency call that took place without a
+/// quorum.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RefusedCall {
-    /// The id it would have had.
+    /// The ID that the call would have had.
     #[n(1)]
     pub id: CallId,
-    /// Whose.
     #[n(2)]
     pub tenant: TenantId,
-    /// Inside, from or to outside.
     #[n(3)]
     pub direction: CallDirection,
-    /// Who called.
     #[n(4)]
     pub from: Party,
-    /// What was dialled.
+    /// The dialled destination.
     #[n(5)]
     pub to: Party,
-    /// When.
     #[n(6)]
     pub start: ClusterTime,
-    /// Why not, or why it ended.
+    /// Why the call was refused, or why it ended.
     #[n(7)]
     pub cause: Cause,
-    /// When it was answered.
     #[n(8, since = 2)]
     pub answer: Option<ClusterTime>,
-    /// When it ended, if it was more than refused.
+    /// Set if the call took place.
     #[n(9, since = 2)]
     pub end: Option<ClusterTime>,
 }
 
-/// A call detail record as it is archived: one attempt from one party to one destination.
+/// A call detail record (CDR) as it is archived: one attempt from one party to one destination.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Cdr {
     /// `<call>-<attempt>`.
     #[n(1)]
     pub id: String,
-    /// Kept over transfers.
+    /// Links the calls of one conversation across transfers.
     #[n(2)]
     pub interaction: InteractionId,
-    /// The call.
     #[n(3)]
     pub call: CallId,
-    /// Which attempt of it.
+    /// The attempt's number within the call.
     #[n(4)]
     pub attempt: u32,
-    /// Whose.
     #[n(5)]
     pub tenant: TenantId,
-    /// Inside, from or to outside.
     #[n(6)]
     pub direction: CallDirection,
-    /// Who called.
     #[n(7)]
     pub from: Party,
-    /// Who was called.
     #[n(8)]
     pub to: Party,
-    /// When it began.
     #[n(9)]
     pub start: ClusterTime,
-    /// When it was answered.
     #[n(10)]
     pub answer: Option<ClusterTime>,
-    /// When it ended.
     #[n(11)]
     pub end: ClusterTime,
-    /// Start to end, nearest second.
+    /// From start to end, rounded to the nearest second.
     #[n(12)]
     pub duration_s: u32,
-    /// Answer to end, nearest second; a started answer counts at least 1; 0 when not answered.
+    /// From answer to end, rounded to the nearest second. At least 1 if answered, otherwise 0.
     #[n(13)]
     pub billed_s: u32,
-    /// `None` when free of charge.
+    /// `None` if the attempt is free or unanswered.
     #[n(14)]
     pub cost: Option<Money>,
     /// The tenant's currency.
     #[n(15)]
     pub currency: String,
-    /// Why it ended.
     #[n(16)]
     pub cause: Cause,
-    /// The carrier, empty inside.
+    /// Empty for an internal call.
     #[n(17)]
     pub trunk: String,
-    /// The owner at the end.
+    /// The call's owner when it ended.
     #[n(18)]
     pub node: NodeId,
-    /// The ownership at the end.
+    /// The call's epoch when it ended.
     #[n(19)]
     pub epoch: CallEpoch,
-    /// Media figures.
     #[n(20)]
     pub quality: Option<Quality>,
-    /// By what it was charged.
+    /// The rate deck and tariff that were applied.
     #[n(21, since = 2)]
     pub charge: Option<Charge>,
 }

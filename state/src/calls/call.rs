@@ -1,4 +1,4 @@
-//! Calls as their owners ask for them, and as the table has them.
+//! The replicated record of a call, and the forms in which its owner creates and changes it.
 
 use std::collections::BTreeMap;
 
@@ -13,80 +13,76 @@ use crate::ids::*;
 use crate::queues::Queued;
 use crate::recordings::Tape;
 
-/// A call as its owner asks for it.
+/// A call as its owner proposes it.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewCall {
-    /// Drawn by the owner.
+    /// Generated at random by the owner.
     #[n(1)]
     pub id: CallId,
-    /// Kept over transfers.
+    /// Links the calls of one conversation across transfers.
     #[n(2)]
     pub interaction: InteractionId,
-    /// Whose.
     #[n(3)]
     pub tenant: TenantId,
-    /// The node that took it.
+    /// The node that accepted the call.
     #[n(4)]
     pub owner: NodeId,
-    /// Inside the tenant, from a carrier, or to one.
     #[n(5)]
     pub direction: CallDirection,
-    /// Who calls.
     #[n(6)]
     pub from: Party,
-    /// Who is called.
     #[n(7)]
     pub to: Party,
-    /// When the INVITE came.
+    /// When the INVITE arrived.
     #[n(8)]
     pub start: ClusterTime,
-    /// What runs, and where it stands.
     #[n(9)]
     pub program: Program,
-    /// Its legs and attempts so far.
+    /// The initial legs and attempts.
     #[n(10)]
     pub change: CallChange,
 }
 
-/// A party of a call.
+/// The calling or called party of a call.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default, Record, Serialize, Deserialize, ToSchema)]
 pub struct Party {
-    /// Bare number.
+    /// Number. The extension or phone number, without a URI scheme or domain. Example: `"+442079460101"`.
     #[n(1)]
     pub number: String,
-    /// Name shown, empty when unknown.
+    /// Display name. The party's name; empty if it is unknown. Example: `"Alice Smith"`.
     #[n(2)]
     pub name: String,
 }
 
-/// Where a call comes from and goes to, seen from the tenant.
+/// The direction of a call, from the tenant's point of view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CallDirection {
     /// Between extensions of the tenant.
     #[n(1)]
     Internal,
-    /// From outside.
+    /// From the PSTN.
     #[n(2)]
     Inbound,
-    /// To outside.
+    /// To the PSTN.
     #[n(3)]
     Outbound,
 }
 
-/// The callflow of a call and the position in it: step ids from the root, each with that step's small state.
+/// The call flow that a call runs, and its position in it: the step IDs from the root, each with that step's state.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Program {
-    /// The flow's name in the tenant's config; empty for the built-in one of a single `dial`.
+    /// The call flow's name in the tenant's configuration; empty for the built-in flow of a single `dial`.
     #[n(1)]
     pub flow: String,
-    /// From the root to the step that runs now.
+    /// From the root to the current step.
     #[n(2)]
     pub path: Vec<Step>,
-    /// So many recordings of the caller were finished in it.
+    /// The number of recordings of the caller that the flow has completed.
     #[n(3, since = 2)]
     pub recorded: u32,
-    /// Pays for what the flow calls outside, if the caller was led into it. `None`: the call began there.
+    /// The party that forwarded or transferred the caller into the flow, and pays for its outbound calls. `None` if the
+    /// call began in the flow.
     #[n(4, since = 2)]
     pub payer: Option<Box<Party>>,
 }
@@ -94,10 +90,9 @@ pub struct Program {
 /// One step on the program's path.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Step {
-    /// Its id in the flow.
+    /// The step's ID in the call flow.
     #[n(1)]
     pub id: String,
-    /// What it does.
     #[n(2)]
     pub kind: StepKind,
 }
@@ -105,31 +100,30 @@ pub struct Step {
 /// A kind of step with its state.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum StepKind {
-    /// Rings targets at once; the first answer wins.
+    /// Rings all targets at once; the first answer wins.
     #[n(1)]
     Dial {
         /// The dialled number.
         #[n(1)]
         number: String,
-        /// Ends by itself then.
+        /// The ring timeout.
         #[n(2)]
         ring_until: ClusterTime,
     },
-    /// A named step of one of the tenant's callflows, and how far it has come.
+    /// A named step of one of the tenant's call flows, with its state.
     #[n(2, since = 2)]
     Named(#[n(1)] tandem_callflow::Stand),
 }
 
-/// What changed in a call; empty parts change nothing.
+/// A change to a call. Empty parts change nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct CallChange {
-    /// The call's new phase.
     #[n(1)]
     pub phase: Option<CallPhase>,
     /// Legs that are new or changed.
     #[n(2)]
     pub legs: Vec<LegRecord>,
-    /// Legs that are gone.
+    /// Legs to remove.
     #[n(3)]
     pub legs_gone: Vec<LegId>,
     /// Attempts that are new or changed.
@@ -138,28 +132,28 @@ pub struct CallChange {
     /// The program's new position.
     #[n(5)]
     pub program: Option<Program>,
-    /// Legs joined by the bridge, each with what it may send; `None` leaves it.
+    /// The bridged legs, each with its role; `None` leaves the bridge unchanged.
     #[n(6)]
     pub bridge: Option<BTreeMap<LegId, BridgeRole>>,
-    /// Event to publish with this change, if it has a name of its own.
+    /// The event to publish with this change, if any.
     #[n(7)]
     pub note: Option<CallNote>,
-    /// Attempts that are to be paid longer, each until its so many-th second.
+    /// Reservations to extend: the new `paid_s` by attempt number.
     #[n(8, since = 2)]
     pub paid_s: BTreeMap<u32, u32>,
 }
 
-/// What a call is doing.
+/// The phase of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CallPhase {
     /// Targets are being tried.
     #[n(1)]
     Trying,
-    /// At least one rings.
+    /// At least one target is ringing.
     #[n(2)]
     Ringing,
-    /// Two parties talk, or one hears the switch.
+    /// Two parties are connected, or a call flow has answered one.
     #[n(3)]
     Answered,
     /// A party has put the call on hold.
@@ -167,159 +161,154 @@ pub enum CallPhase {
     Held,
 }
 
-/// A named moment in a call that subscribers hear of.
+/// A call event that a change publishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum CallNote {
-    /// A target rings.
+    /// A target is ringing.
     #[n(1)]
     Ringing,
     /// A target answered.
     #[n(2)]
     Answered,
-    /// Put on hold.
+    /// The call was put on hold.
     #[n(3)]
     Held,
-    /// Taken from hold.
+    /// The call was taken off hold.
     #[n(4)]
     Resumed,
 }
 
-/// What a leg may do in a bridge.
+/// A leg's media directions in a bridge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum BridgeRole {
-    /// Heard and hears.
+    /// Sends and receives.
     #[n(1)]
     Talk,
-    /// Hears only.
+    /// Only receives.
     #[n(2)]
     Listen,
-    /// Neither.
+    /// Neither sends nor receives.
     #[n(3)]
     Muted,
 }
 
-/// A call in the table.
+/// The replicated record of an active call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Call {
-    /// Which.
     #[n(1)]
     pub id: CallId,
-    /// Kept over transfers.
+    /// Links the calls of one conversation across transfers.
     #[n(2)]
     pub interaction: InteractionId,
-    /// Whose.
     #[n(3)]
     pub tenant: TenantId,
-    /// Its owner.
+    /// The node that runs the call.
     #[n(4)]
     pub owner: NodeId,
-    /// Under which ownership.
+    /// Rises each time the call gets a new owner.
     #[n(5)]
     pub epoch: CallEpoch,
-    /// Inside, from or to outside.
     #[n(6)]
     pub direction: CallDirection,
-    /// Who called.
     #[n(7)]
     pub from: Party,
-    /// Who was called.
     #[n(8)]
     pub to: Party,
-    /// When the INVITE came.
+    /// When the INVITE arrived.
     #[n(9)]
     pub start: ClusterTime,
-    /// When first answered.
+    /// When the call was first answered.
     #[n(10)]
     pub answer: Option<ClusterTime>,
-    /// What it is doing.
     #[n(11)]
     pub phase: CallPhase,
-    /// What runs.
     #[n(12)]
     pub program: Program,
-    /// Its legs, by id (their records are in the leg table).
+    /// The legs' records are in the leg table.
     #[n(13)]
     pub legs: std::collections::BTreeSet<LegId>,
-    /// Who hears whom.
+    /// The bridged legs, each with its role.
     #[n(14)]
     pub bridge: BTreeMap<LegId, BridgeRole>,
-    /// What becomes CDRs.
+    /// By attempt number. Each becomes a CDR.
     #[n(15)]
     pub attempts: BTreeMap<u32, Attempt>,
-    /// What began it, where its owner gave it.
+    /// The initial INVITE, if the owner supplied it.
     #[n(16)]
     pub invite: Option<Invite>,
-    /// Its caller is in a queue, or with somebody whom one found him.
+    /// Set while the caller waits in a queue, or is connected to one of its agents.
     #[n(17, since = 2)]
     pub queued: Option<Queued>,
-    /// Its caller is in a room.
+    /// Set while the caller is in a conference.
     #[n(18, since = 2)]
     pub seat: Option<Seat>,
-    /// Two talk in it who can be recorded.
+    /// Set while two parties are connected whose conversation can be recorded.
     #[n(19, since = 2)]
     pub tape: Option<Tape>,
-    /// Its caller hears another one.
+    /// Set if the caller is a supervisor who monitors another call.
     #[n(20, since = 2)]
     pub observes: Option<Observer>,
-    /// The switch made it itself, for this appointment; empty: it did not.
+    /// The ID of the scheduled call for which Tandem originated this call; otherwise empty.
     #[n(21, since = 2)]
     pub appointment: String,
-    /// See [`Appointment::is_led_on`].
+    /// See [`ScheduledCall::is_led_on`].
     #[n(22, since = 2)]
     pub is_led_on: bool,
-    /// When its former owner was lost: the last proof of life, until its phones answer the present one.
+    /// When the previous owner was lost. This is the call's last sign of life until its phones respond to the new
+    /// owner.
     #[n(23, since = 2)]
     pub lost: Option<ClusterTime>,
 }
 
-/// The callflow of a call that the switch makes itself, before somebody answers. Its step is called by the appointment.
+/// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.
 pub const APPOINTMENT: &str = "(appointment)";
 
-/// How the id of a step begins in which somebody is to type the PIN of an extension, whose number follows.
+/// The ID prefix of a step that collects an extension's PIN. The extension's number follows it.
 pub const ASKS_PIN: &str = "pin/";
 
 impl Program {
-    /// Whose PIN the caller is to type now.
+    /// The extension whose PIN the current step collects.
     pub fn asks_pin_of(&self) -> Option<&str> {
-        // Flows of tenants have no such names.
+        // Only built-in call flows have names that start with a parenthesis.
         let step = self.path.last().filter(|_| self.flow.starts_with('('))?;
         step.id.strip_prefix(ASKS_PIN)?.split('/').next()
     }
 
-    /// The appointment for which the switch makes the call itself.
+    /// The ID of the scheduled call for which Tandem originates this call.
     pub fn appointment(&self) -> Option<&str> {
         let step = self.path.first().filter(|_| self.flow == APPOINTMENT);
         step.map(|step| step.id.as_str())
     }
 }
 
-/// The party that sets a paid call off. The fraud guard counts the two apart, so that nobody can have another one blocked.
+/// The party that triggers a charged call. Fraud detection counts the two separately, so that a caller cannot get
+/// another extension blocked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Initiator {
-    /// The extension that pays for it.
+    /// The extension that pays for the call.
     Payer,
-    /// A colleague or a caller from outside, who is led on or called back.
+    /// Another extension or a PSTN caller, who is forwarded or called back.
     Other,
 }
 
 impl Call {
-    /// The switch called somebody because it was his turn in a queue: nobody here made the call.
+    /// Whether this is a queue callback, which no extension placed.
     pub(crate) fn is_callback(&self) -> bool {
         self.appointment.starts_with(Appointment::IN_QUEUE)
     }
 
-    /// Whether the number that pays has begun this call itself.
+    /// Tells whether the paying number placed this call itself.
     pub(crate) fn initiator(&self, payer: &str) -> Initiator {
         let is_others = self.direction == CallDirection::Inbound || self.is_callback() || self.is_led_on;
         if is_others || payer != self.from.number { Initiator::Other } else { Initiator::Payer }
     }
 
-    /// It is in a callflow: nobody has taken it yet.
+    /// Whether the call is in a call flow, and not yet connected to a callee.
     pub fn is_in_flow(&self) -> bool {
         !self.program.flow.is_empty()
     }
 
-    /// Everybody who belongs to an answered call is in its bridge: two, or the one who is in a callflow.
+    /// Whether the bridge has all legs of an answered call: two, or one in a call flow.
     pub(crate) fn is_joined(&self) -> bool {
         self.bridge.len() == if self.is_in_flow() { 1 } else { 2 }
     }

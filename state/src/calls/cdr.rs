@@ -1,4 +1,4 @@
-//! The end of a call: one CDR per attempt, made from the call's record alone.
+//! Ends calls and writes their CDRs: one per attempt, from the replicated call record alone.
 
 use std::collections::BTreeMap;
 
@@ -13,13 +13,13 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::{FIRST_APPLY_VERSION, State};
 
 impl State {
-    /// Takes a call out of the tables and writes its CDRs. Attempts without an end end now, by `cause` if one is
-    /// given. Answers how many CDRs there are.
+    /// Removes a call from the tables and writes its CDRs. Open attempts end now, with `cause` if it is given. Returns
+    /// the number of CDRs.
     pub(crate) fn finish_call(&mut self, step: &mut Step<'_>, id: CallId, cause: Option<Cause>) -> u32 {
         self.finish_call_at(step, id, cause, step.now)
     }
 
-    /// [`State::finish_call`], with what is open ending at an earlier time.
+    /// Like [`State::finish_call`], but open attempts end at the earlier time `at`.
     pub(crate) fn finish_call_at(
         &mut self,
         step: &mut Step<'_>,
@@ -35,7 +35,7 @@ impl State {
         room.iter().for_each(|room| self.tape_room(step, call.tenant, room));
         self.end_tape(step, &mut call);
         self.end_observer(step, &mut call);
-        // Who is led on to outside called here first: that is a CDR of its own, beside what he was led to.
+        // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
         let is_led_on = self.apply_version > FIRST_APPLY_VERSION
             && call.direction == CallDirection::Inbound
             && call.attempts.values().all(|attempt| attempt.by.is_some());
@@ -46,7 +46,7 @@ impl State {
             call.attempts.insert(number, own);
         }
         if call.attempts.is_empty() {
-            // It ended before anybody was tried: a call is never without a CDR.
+            // The call ended before any target was tried. Every call has at least one CDR.
             let (to, start) = (call.to.clone(), call.start);
             call.attempts.insert(1, Attempt { to, start, ..blank() });
         }
@@ -66,7 +66,7 @@ impl State {
         u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
     }
 
-    /// The trunk by which somebody called.
+    /// The trunk on which the call arrived.
     fn brought_by(&self, call: &Call) -> String {
         let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg));
         legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
@@ -105,8 +105,8 @@ impl State {
         Ok(Reply::Ended(1))
     }
 
-    /// When it is not, a call refused for a limit met the rate, which the node that took it judges by itself; the
-    /// limit of calls was said by `CreateCall`.
+    /// Tells the two limits apart. `CreateCall` has already emitted the event for the concurrent call limit. Otherwise
+    /// the call hit the call rate limit, which the receiving node enforces locally.
     fn is_at_calls_limit(&self, tenant: TenantId) -> bool {
         let used = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
         let limits = self.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
@@ -114,7 +114,7 @@ impl State {
     }
 }
 
-/// An attempt of which nothing is known.
+/// An attempt with empty fields.
 fn blank() -> Attempt {
     Attempt {
         number: 1,
@@ -227,7 +227,7 @@ mod tests {
         }
     }
 
-    /// A call that starts at 10,000 and ends at `stamp` with these attempts.
+    /// The CDRs of a call that starts at 10,000 and ends at `stamp` with these attempts.
     fn ended(stamp: u64, attempts: Vec<Attempt>) -> Vec<Cdr> {
         let mut state = started();
         run_at(&mut state, 10_000, propose(1, 90, create_call_with(1, CallChange::default())));

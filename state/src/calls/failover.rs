@@ -1,11 +1,11 @@
-//! Calls whose owner is lost: where two parties talk, or the log has what the caller asked, another node goes on with the
-//! call; the rest ends.
+//! Call failover and draining. When a node is lost, another node takes over its connected calls, and the ringing calls
+//! whose INVITE is replicated. The other calls end.
 //!
-//! The successor is of the lost node's site if one there may act, and of those the one with the fewest calls. The call's
-//! epoch rises with its owner, so nothing that the former one still proposes for it is taken.
+//! The successor is a node at the same site if one there has a lease, and among those the one with the fewest calls.
+//! The call's epoch rises with each new owner, so any later proposal from the previous owner is refused.
 //!
-//! When no node may act any more, as after a power cut at both sites, what could go on waits, still its lost owner's: the
-//! first node that holds a lease again takes it, if that is soon.
+//! If no node has a lease, as after a power cut at both sites, the movable calls wait under their lost owner. The first
+//! node that gets a lease takes them over, unless they have waited too long.
 
 use std::collections::BTreeMap;
 
@@ -19,22 +19,24 @@ use crate::nodes::{LeaseRecord, NodeRecord, Role};
 use crate::outcome::{Outcome, Reply};
 use crate::tables::{FIRST_APPLY_VERSION, State};
 
-/// Who may be given calls, with how many each has.
+/// The nodes that can take over calls, each with its number of calls.
 type Successors = BTreeMap<NodeId, usize>;
 
-/// So long after its owner was lost a call is still taken up: after that its phones have hung up, and nobody pays for silence.
+/// How long after its owner was lost a call is still taken over. By then its phones have hung up, and the silence must
+/// not be billed.
 const WAIT_MS: u64 = 60_000;
 
 impl State {
-    /// Moves what can be moved off a node that is lost since `at`; the rest ends as of then. When that is found too late, as
-    /// after a power cut of an hour, nothing is moved off a process that is known to be gone.
+    /// Moves the movable calls off a node that was lost at `at`, and ends the others as of that time. If the loss is
+    /// detected late, as after a long power cut, and the process is known to be dead, the calls past the takeover
+    /// window end too.
     pub(crate) fn lose_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime, is_proven: bool) {
         let mut heirs = self.heirs(node);
         let can_wait = heirs.is_empty();
         for id in self.calls_of(|owner| owner == node) {
             let is_late = is_proven && self.is_late(id, at, step.now);
             let is_movable = !is_late && self.calls.active.get(&id).is_some_and(|call| self.is_movable(call));
-            // Who meet stay together.
+            // Keep the participants of a conference on one node.
             let others = self.meets_others_at(id, |other| heirs.contains_key(&other));
             match others.or_else(|| self.least(&heirs, node)).filter(|_| is_movable) {
                 Some(to) => {
@@ -49,8 +51,8 @@ impl State {
         }
     }
 
-    /// A node acts again, whose lease was `former`: it goes on with the calls that wait for one, its own of before and the
-    /// others'.
+    /// Gives the waiting calls, its own and other nodes', to a node that has a lease again. `former` is its previous
+    /// lease.
     pub(crate) fn take_waiting_calls(
         &mut self,
         step: &mut Step<'_>,
@@ -68,13 +70,13 @@ impl State {
             if self.is_late(id, lost, step.now) {
                 self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
             } else {
-                // Of a lease that was begun anew the former process is gone.
+                // A lease that was reset by a restart shows that the previous process is dead.
                 self.move_call(step, id, node.id, Some(lost), lease.last_renewal == 0);
             }
         }
     }
 
-    /// Ends what is left of a node that is taken out.
+    /// Ends the remaining calls of a node that is removed from the cluster.
     pub(crate) fn end_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime) {
         for id in self.calls_of(|owner| owner == node) {
             self.finish_call_at(step, id, Some(Cause::NodeLost), at);
@@ -85,7 +87,7 @@ impl State {
         self.calls.active.values().filter(|call| is_meant(call.owner)).map(|call| call.id).collect()
     }
 
-    /// Who may go on with a lost node's calls: where all that act are being emptied, they do.
+    /// The nodes that can take over a lost node's calls. Draining nodes qualify only if there are no others.
     fn heirs(&self, lost: NodeId) -> Successors {
         let successors = self.successors(lost);
         if !successors.is_empty() {
@@ -109,7 +111,7 @@ impl State {
         successors
     }
 
-    /// It may act, is no witness, and is not being emptied.
+    /// Whether the node is a full node, has a lease and is not draining.
     pub(crate) fn takes_calls(&self, node: NodeId) -> bool {
         self.acts(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
     }
@@ -118,7 +120,7 @@ impl State {
         self.nodes.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
     }
 
-    /// Who takes calls and has the fewest.
+    /// The node with the fewest calls among those that take calls.
     pub(crate) fn least_busy(&self) -> Option<NodeId> {
         self.with_loads(|node| self.takes_calls(node))
             .into_iter()
@@ -131,8 +133,8 @@ impl State {
         successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
     }
 
-    /// Another node can go on with the call: both parties talk, or one holds, or one is in a callflow, and the log has their dialogs; or
-    /// it still rings, and the log has what its caller asked.
+    /// Whether another node can take over the call. An answered call, also on hold or in a call flow, needs its dialogs
+    /// replicated. A ringing call needs its INVITE replicated.
     pub fn is_movable(&self, call: &Call) -> bool {
         let is_known = || call.bridge.keys().all(|leg| self.calls.legs.contains_key(leg));
         match call.phase {
@@ -141,12 +143,12 @@ impl State {
         }
     }
 
-    /// Where the calls of a node that is to be emptied may go: to one of its own site, of the fewest calls.
+    /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
     pub fn successor(&self, of: NodeId) -> Option<NodeId> {
         self.least(&self.successors(of), of)
     }
 
-    /// The same for one of its calls: who meet stay together.
+    /// Like [`State::successor`], for one call. It keeps the participants of a conference on one node.
     pub fn successor_for(&self, call: CallId, of: NodeId) -> Option<NodeId> {
         let others = self.meets_others_at(call, |node| node != of && self.takes_calls(node));
         others.or_else(|| self.successor(of))
@@ -169,7 +171,7 @@ impl State {
             return Err(invalid("call", "does not talk"));
         }
         if self.apply_version > FIRST_APPLY_VERSION && !changed.call.is_in_flow() {
-            // Who hands it over knows that its caller has heard the answer: he need not be told again.
+            // In a planned move the caller is known to have the answer, so the successor need not send it again.
             changed.call.invite = None;
         }
         self.put_changed(step, changed, change.note);
@@ -211,7 +213,8 @@ impl State {
         self.serve_queues(step, tenant);
     }
 
-    /// It is never too late for a paid call: its successor tells the carrier of the end.
+    /// Whether the takeover window has passed. It never does for a connected, charged call, whose successor must send
+    /// the carrier a BYE.
     fn is_late(&self, id: CallId, lost: ClusterTime, now: ClusterTime) -> bool {
         let is_paid = |one: &Attempt| one.charge.is_some() && one.answer.is_some() && one.end.is_none();
         now.since_ms(lost) > WAIT_MS

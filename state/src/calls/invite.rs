@@ -1,16 +1,15 @@
-//! What began a call.
+//! A call's initial INVITE, replicated for failover.
 
 use std::fmt;
 use std::sync::Arc;
 
 use tandem_encoding::Record;
 
-/// The INVITE that began a call, as it came: another node answers its sender from it. Clones share it.
+/// The initial INVITE as it was received, from which a successor can respond to the caller. Clones share the bytes.
 #[derive(Clone, PartialEq, Eq, Record)]
 pub struct Invite(Arc<[u8]>);
 
 impl Invite {
-    /// Its bytes.
     pub fn bytes(&self) -> &[u8] {
         &self.0
     }

@@ -1,4 +1,4 @@
-//! The legs of calls: enough of each for another node to go on with it.
+//! The replicated state of call legs: the SIP dialog and SDP that another node needs for a takeover.
 
 use serde::Serialize;
 use tandem_encoding::Record;
@@ -7,95 +7,89 @@ use super::Party;
 use crate::ids::*;
 use crate::registrations::Flow;
 
-/// One dialog with one phone or carrier: enough to take it over.
+/// One dialog with a phone or carrier, with enough state to take it over.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct LegRecord {
-    /// Unique in the cluster; in the leg's Contact and local tag.
+    /// Unique in the cluster. It appears in the leg's Contact and local tag.
     #[n(1)]
     pub id: LegId,
-    /// The call it belongs to now.
+    /// The call that the leg currently belongs to.
     #[n(2)]
     pub call: CallId,
-    /// Who opened the dialog.
     #[n(3)]
     pub direction: LegDirection,
-    /// Who is at the other end.
+    /// The remote party.
     #[n(4)]
     pub party: Party,
-    /// How the far end is reached.
+    /// The path to the remote party.
     #[n(5)]
     pub flow: Flow,
-    /// What is put on hold by the far end.
+    /// Whether the remote party has put the call on hold.
     #[n(6)]
     pub held: bool,
-    /// Answered at, if so.
     #[n(7)]
     pub answered: Option<ClusterTime>,
-    /// The dialog.
     #[n(8)]
     pub dialog: DialogRecord,
-    /// The media ends.
     #[n(9)]
     pub media: MediaRecord,
-    /// By which trunk, if a carrier is at the other end.
+    /// The trunk if the remote party is a carrier; otherwise empty.
     #[n(10, since = 2)]
     pub trunk: String,
 }
 
-/// Seen from the node.
+/// The side that sent the leg's initial INVITE.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LegDirection {
-    /// The far end called us.
+    /// The remote party called Tandem.
     #[n(1)]
     In,
-    /// We called it.
+    /// Tandem called the remote party.
     #[n(2)]
     Out,
 }
 
-/// A dialog's state (RFC 3261 section 12) in a form that another node can go on with.
+/// A dialog's state (RFC 3261 section 12), in a form that another node can resume.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct DialogRecord {
-    /// Call-ID.
     #[n(1)]
     pub call_id: String,
-    /// Our From or To, exactly as sent, with tag.
+    /// The local From or To value, exactly as sent, with its tag.
     #[n(2)]
     pub local: String,
-    /// Theirs, exactly as sent, with tag once known.
+    /// The remote From or To value, exactly as sent, with its tag once that is known.
     #[n(3)]
     pub remote: String,
-    /// Our Contact.
+    /// The local Contact.
     #[n(4)]
     pub contact: String,
-    /// Route set in the order in which it is used.
+    /// In the order in which it is used.
     #[n(5)]
     pub route_set: Vec<String>,
-    /// Where in-dialog requests go.
+    /// The target URI of in-dialog requests.
     #[n(6)]
     pub remote_target: String,
-    /// Our last CSeq; starts at epoch x 65,536.
+    /// The last local CSeq; starts at epoch x 65,536.
     #[n(7)]
     pub local_cseq: u32,
-    /// Theirs.
     #[n(8)]
     pub remote_cseq: u32,
 }
 
-/// Both sides' session descriptions as last agreed.
+/// A leg's last negotiated SDP offer and answer.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct MediaRecord {
-    /// What we last sent on this leg.
+    /// The last SDP sent on this leg.
     #[n(1)]
     pub local_sdp: String,
-    /// What the far end last sent.
+    /// The last SDP received on this leg.
     #[n(2)]
     pub remote_sdp: String,
-    /// `o=` session id of ours.
+    /// The session ID in the local `o=` line.
     #[n(3)]
     pub session_id: u64,
-    /// `o=` version of ours; starts at epoch x 2^20.
+    /// The version in the local `o=` line; starts at epoch x 2^20.
     #[n(4)]
     pub session_version: u64,
     /// The codec in use, such as `PCMA/8000`; empty before an answer.

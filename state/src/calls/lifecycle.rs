@@ -1,7 +1,7 @@
-//! Calls: made, changed and ended by their owner alone.
+//! Applies `CreateCall`, `Checkpoint` and `EndCall`. Only a call's owner can create, change or end it.
 //!
-//! Times come from the owner, whose view of cluster time may be a little off: they are put between the call's
-//! start and the stamp, so no CDR ends before it begins or lies in the future.
+//! Times come from the owner, whose estimate of cluster time may be slightly off. They are clamped between the call's
+//! start and the command's timestamp, so no CDR ends before it starts or lies in the future.
 
 mod check;
 
@@ -76,7 +76,7 @@ impl State {
             return Err(step.limit_hit(asked.tenant, "calls", limit));
         }
         let (made, limit) = self.calls_made(asked.tenant, &call.from.number);
-        // The first rules know no such limit.
+        // The first state machine version has no per-extension limit.
         let is_counted = call.direction != CallDirection::Inbound && !call.is_callback() && !is_emergency;
         if self.apply_version > FIRST_APPLY_VERSION && is_counted && made >= limit {
             return Err(step.limit_hit(asked.tenant, "calls of one extension", limit));
@@ -100,7 +100,7 @@ impl State {
     ) -> Outcome {
         let call = self.owned_call(step, id, epoch)?;
         let changed = self.checked(call, change, step.now);
-        // That a longer talk can't be paid is no news: the call ends by it.
+        // A refused extension of the reservation emits no event: the call ends with that cause.
         let is_longer = change.attempts.is_empty();
         let changed = changed.inspect_err(|refusal| {
             if !is_longer {
@@ -115,7 +115,7 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Of the last change only what outlives the call counts: its attempts and its note.
+    /// Ends a call. Only the parts of the last change that outlive the call are applied: its attempts and its event.
     pub(crate) fn end_call(
         &mut self,
         step: &mut Step<'_>,
@@ -127,7 +127,7 @@ impl State {
         check::attempts(&change.attempts)?;
         let mut call = former.clone();
         take_attempts(&mut call, &change.attempts, step.now);
-        // It ends all the same, and nobody pays what was not set aside.
+        // The call ends anyway, and is not charged beyond its reservation.
         if self.affords(former, &mut call).is_err() {
             call.attempts.clone_from(&former.attempts);
         }
@@ -148,7 +148,7 @@ impl State {
         Ok(call)
     }
 
-    /// The call as a change makes it, with the legs to put and to remove. Touches no table.
+    /// Validates a change, and returns the changed call with the legs to store and to remove. Modifies no table.
     pub(crate) fn checked(
         &self,
         call: &Call,
@@ -226,10 +226,10 @@ impl State {
     }
 }
 
-/// Money that may not be spent is news for whoever watches the limits.
+/// Emits `limit.hit` if the refusal is due to a spend limit.
 fn limit_hit(step: &mut Step<'_>, tenant: TenantId, refusal: &Refusal) {
     if let Refusal::SpendLimit(name) = refusal {
-        // What all spend together is no tenant's business.
+        // The provider's spend cap is not disclosed to tenants.
         let whose = (!name.ends_with(OF_ALL)).then_some(tenant);
         step.event(whose, EventKind::LimitHit(format!("{name} spending")));
     }
@@ -241,7 +241,7 @@ pub(crate) struct Changed {
     gone: Vec<LegId>,
 }
 
-/// `at`, moved between the two; `earliest` wins if they are the wrong way round.
+/// Clamps `at` between the two bounds; `earliest` wins if they are reversed.
 pub(crate) fn between(earliest: ClusterTime, at: ClusterTime, latest: ClusterTime) -> ClusterTime {
     at.min(latest).max(earliest)
 }
@@ -256,7 +256,7 @@ fn take_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
             .map(|end| AttemptEnd { at: between(answer.unwrap_or(start), end.at, now), cause: end.cause });
         let trunk = cut(&asked.trunk, NAME_MAX).to_owned();
         let by = asked.by.as_ref().map(cut_party);
-        // An older copy takes back nothing that is paid.
+        // A stale copy of the attempt must not shorten its reservation.
         let paid = call.attempts.get(&asked.number).and_then(|known| known.charge.as_ref());
         let mut charge = asked.charge.clone();
         if let Some(charge) = &mut charge {
@@ -277,7 +277,7 @@ fn take_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
 }
 
 fn take_phase(call: &mut Call, phase: Option<CallPhase>, now: ClusterTime) {
-    // A note of ringing that was overtaken by the answer's checkpoint takes nothing back.
+    // A ringing checkpoint that arrives after the answer's must not revert the phase.
     let Some(phase) = phase.filter(|phase| *phase >= CallPhase::Answered || call.answer.is_none()) else {
         return;
     };
@@ -287,7 +287,7 @@ fn take_phase(call: &mut Call, phase: Option<CallPhase>, now: ClusterTime) {
     }
 }
 
-/// What events say of a call.
+/// The fields of a call that events carry.
 pub(crate) fn facts(call: &Call) -> CallFacts {
     CallFacts {
         id: call.id,

@@ -1,26 +1,25 @@
-//! Supervisors who hear calls.
+//! The replicated state of a supervisor's monitor, whisper or barge session.
 
 use tandem_callflow::Joins;
 use tandem_encoding::Record;
 
 use crate::ids::*;
 
-/// What the caller of a call hears of another one.
+/// A supervisor's monitoring of another call. It is stored in the supervisor's own call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Observer {
-    /// Which.
+    /// The monitored call.
     #[n(1)]
     pub call: CallId,
-    /// The extension whom he supervises.
+    /// The monitored extension.
     #[n(2)]
     pub agent: String,
-    /// How he takes part.
     #[n(3)]
     pub joins: Joins,
-    /// He has taken the extension's place since.
+    /// Whether the supervisor has taken the call over from the agent.
     #[n(4)]
     pub took_over: bool,
-    /// The queue that had brought the two together, if one had.
+    /// After such a takeover, the queue that had connected the monitored call, if any.
     #[n(5)]
     pub queue: String,
 }

@@ -1,4 +1,5 @@
-//! Supervisors who hear their colleagues' calls. That each does, and how, is in the audit.
+//! Tracks call monitoring (listen, whisper, barge and take over). Each session and its mode are written to the audit
+//! log.
 
 use tandem_callflow::{Joins, Stand};
 
@@ -10,7 +11,7 @@ use crate::ids::*;
 use crate::tables::State;
 
 impl Call {
-    /// What its callflow lets its caller hear.
+    /// The monitor session that the current call-flow step describes, if any.
     fn stands_by(&self) -> Option<Observer> {
         let step = self.program.path.last()?;
         let StepKind::Named(Stand::Supervise(stand)) = &step.kind else { return None };
@@ -21,7 +22,7 @@ impl Call {
 }
 
 impl State {
-    /// Whether a caller hears another call, by where his own stands now.
+    /// Starts, changes or ends the call's monitor session to match its current step.
     pub(crate) fn follow_observer(&self, step: &mut Step<'_>, call: &mut Call) {
         let now = call
             .stands_by()
@@ -53,7 +54,8 @@ impl State {
         step.event(Some(call.tenant), EventKind::Observed(Box::new(news)));
     }
 
-    /// He goes on with whom he heard, in the extension's place: it is the same conversation, and recorded if that was to be.
+    /// The supervisor replaces the agent in the monitored call. The conversation keeps its interaction ID, and is
+    /// recorded if the monitored call was to be.
     fn takes_place(&self, step: &mut Step<'_>, call: &mut Call, former: Observer) {
         let Observer { call: of, agent, .. } = &former;
         step.effects.push(Effect::Audit(format!(
@@ -68,7 +70,7 @@ impl State {
         call.observes = Some(Observer { took_over: true, queue: queue.unwrap_or_default(), ..former });
     }
 
-    /// His call is over.
+    /// Ends the monitor session when the supervisor's call ends.
     pub(crate) fn end_observer(&self, step: &mut Step<'_>, call: &mut Call) {
         if let Some(Observer { call: of, agent, took_over: false, .. }) = call.observes.take() {
             let news = ObserverNews { call: facts(call), of, agent, joins: None };
@@ -76,7 +78,7 @@ impl State {
         }
     }
 
-    /// The calls whose callers hear this one.
+    /// The supervisors' calls that monitor this call.
     pub fn observers(&self, of: CallId) -> impl Iterator<Item = (&Call, &Observer)> {
         let rows =
             self.calls.monitors.range((of, CallId(0))..).take_while(move |((heard, _), ())| *heard == of);

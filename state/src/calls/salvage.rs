@@ -1,4 +1,4 @@
-//! What a lost node made and this cluster never saw.
+//! Salvages CDRs that a lost node wrote and this cluster never received.
 
 use crate::apply::{Effect, Step};
 use crate::bounds::{cut_party, invalid};
@@ -7,7 +7,8 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
-    /// The call is over here too: one that is up makes CDRs of its own.
+    /// Archives and bills a salvaged CDR. Refuses it if the call is still active here, because that call writes its own
+    /// CDRs.
     pub(crate) fn salvage(&mut self, step: &mut Step<'_>, cdr: &Cdr) -> Outcome {
         if cdr.id != format!("{}-{}", cdr.call, cdr.attempt) {
             return Err(invalid("id", "is not that of its call and attempt"));
@@ -23,7 +24,7 @@ impl State {
         }
         step.effects.push(Effect::Audit(format!("salvage CDR {}", cdr.id)));
         let mut cdr = Cdr { from: cut_party(&cdr.from), to: cut_party(&cdr.to), ..cdr.clone() };
-        // The call took place, and nobody has paid it here.
+        // The call took place, but this cluster has not billed it.
         if self.billing.accounts.contains_key(&cdr.tenant) {
             self.settle(step, &mut cdr, Initiator::Payer);
         }
@@ -32,7 +33,7 @@ impl State {
     }
 }
 
-/// An ISO 4217 code.
+/// The length of an ISO 4217 code.
 const CURRENCY_MAX: usize = 3;
 
 #[cfg(test)]
@@ -42,7 +43,7 @@ mod tests {
     use crate::fixture::*;
     use crate::*;
 
-    /// As another cluster would have made it.
+    /// A CDR as another cluster would have written it.
     fn lost() -> Cdr {
         let mut other = started();
         cdrs(&run_at(&mut other, 10_000, propose(1, 90, refuse_call(5, Cause::UnknownNumber)))).remove(0)

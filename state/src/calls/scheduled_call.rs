@@ -1,4 +1,5 @@
-//! Calls that the switch makes itself.
+//! Scheduled calls, which Tandem originates: click-to-call, wake-up calls, outbound faxes, conference dial-out and
+//! queue callbacks.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
@@ -12,116 +13,122 @@ use crate::ids::{CallId, ClusterTime, InteractionId, TenantId};
 use crate::queues::Queued;
 use crate::tables::State;
 
-/// A call that the switch makes itself when it is time, and once: it calls somebody, and puts him through when he answers.
+/// A call that Tandem originates once, immediately or at a set time. Tandem calls the first party and, on answer,
+/// connects it to a destination. Use it for click-to-call, wake-up calls and sending faxes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Appointment {
-    /// Its name.
+    /// ID. Identifies the scheduled call: 1 to 63 letters, digits, `.`, `_` or `-`. Example: `"crm-4711"`.
     #[n(1)]
     pub id: String,
-    /// Whom it calls: an extension, or a number as extensions dial it.
+    /// First party. The extension to call, or a number as an extension would dial it. Emergency numbers are refused.
+    /// Example: `"101"`.
     #[n(2)]
     pub calls: String,
-    /// When, such as `2026-12-25T07:00:00+01:00`; left out, at once.
+    /// Time. When to place the call, as an RFC 3339 time up to a year ahead. If omitted, the call is placed at once.
     #[n(3)]
     #[serde(with = "written")]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub at: ClusterTime,
-    /// What he hears when he answers.
+    /// Destination. The target that the first party is connected to on answer.
     #[n(4)]
     pub to: Purpose,
-    /// The extension that makes the call, and pays for it; left out, the one that is called.
+    /// Calling extension. The extension that places the call and pays for it. If empty, it is the first party. Example:
+    /// `"102"`.
     #[n(5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub by: String,
-    /// So many calls came to nothing.
+    /// The number of unsuccessful calls so far.
     #[n(6)]
     #[serde(skip)]
     pub tries: u32,
-    /// A node was told then to make the call.
+    /// When a node was last instructed to place the call.
     #[n(7)]
     #[serde(skip)]
     pub told: Option<ClusterTime>,
-    /// The call.
+    /// The active call, once it exists.
     #[n(8)]
     #[serde(skip)]
     pub call: Option<CallId>,
-    /// He has waited in a queue, and wants to be called when it is his turn.
+    /// Set for a queue callback.
     #[n(9)]
     #[serde(skip)]
     pub callback: Option<Box<Callback>>,
-    /// A room has him called.
+    /// Whether a conference dials out to this party.
     #[n(10)]
     #[serde(skip)]
     pub is_of_room: bool,
-    /// Its maker has not asked for it: he led somebody else's call into that room.
+    /// Whether another party triggered the call: the paying extension only forwarded or transferred that party into the
+    /// conference.
     #[n(11)]
     #[serde(skip)]
     pub is_led_on: bool,
 }
 
-/// Where somebody is put through whom the switch has called.
+/// The destination of a scheduled call. `"wake_up"` plays a wake-up announcement. The other values are objects with one
+/// key: `number` dials a number as an extension would; `flow`, `queue` and `room` name a call flow, a queue and a
+/// conference room; `fax` names a PDF among the tenant's objects, which is sent as a fax.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Purpose {
-    /// Nowhere: he hears that it is time.
+    /// Plays a wake-up announcement.
     #[default]
     #[n(1)]
     WakeUp,
-    /// To this number, as he would dial it.
+    /// Dials this number, as an extension would.
     #[n(2)]
     Number(#[n(1)] String),
-    /// Into this callflow.
+    /// Enters this call flow.
     #[n(3)]
     Flow(#[n(1)] String),
-    /// Into this queue.
+    /// Joins this queue.
     #[n(4)]
     Queue(#[n(1)] String),
-    /// Into this room.
+    /// Joins this conference room.
     #[n(5)]
     Room(#[n(1)] String),
-    /// To a machine that sends him this document, a PDF among the tenant's objects.
+    /// Sends this document, a PDF among the tenant's objects, as a fax.
     #[n(6)]
     Fax(#[n(1)] String),
 }
 
-/// Somebody who has left a queue and keeps his place.
+/// A queue callback: the caller has hung up, and keeps a position in the queue.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Callback {
-    /// How he stood there.
+    /// The caller's queue entry.
     #[n(1)]
     pub queued: Queued,
-    /// What an agent has to know for him.
+    /// The skill that the agent needs.
     #[n(2)]
     pub skill: String,
-    /// How well.
+    /// The minimum level of that skill.
     #[n(3)]
     pub level: u32,
-    /// Of his first call, and of all that follow.
+    /// Shared by the original call and all callbacks.
     #[n(4)]
     pub interaction: InteractionId,
-    /// Who he is.
+    /// The caller.
     #[n(5)]
     pub party: Party,
 }
 
-/// An appointment is made a year ahead at most.
+/// A call can be scheduled at most a year ahead.
 const AHEAD_MS: u64 = 366 * 24 * 3_600_000;
-/// Nobody uses up the appointments that the cluster has for all.
+/// Limits that keep one extension or tenant from using up the cluster's scheduled calls.
 const OF_EXTENSION_MAX: usize = 500;
 const OF_TENANT_MAX: usize = 5_000;
 
 impl Appointment {
-    /// No name that somebody gives has it, and all come before it.
+    /// Marks the ID of a queue callback. User-chosen IDs cannot contain it, and sort before it.
     pub(crate) const IN_QUEUE: char = '~';
 
-    /// The id of somebody who keeps his place in a queue: behind all others of a tenant they follow each other as they stood there.
+    /// The ID of a queue callback. Callbacks sort after the tenant's other scheduled calls, in queue order.
     pub fn id_in_queue(queue: &str, place: u64) -> String {
         let mark = Appointment::IN_QUEUE;
         format!("{mark}{queue}{mark}{place:020}")
     }
 
-    /// Who makes the call.
+    /// The extension that places the call.
     pub fn maker(&self) -> &str {
         if self.by.is_empty() { &self.calls } else { &self.by }
     }
@@ -133,11 +140,11 @@ impl Resource for Appointment {
     const MAX: usize = APPOINTMENTS_MAX;
     const GOES_ALONG: bool = true;
     const LIVE: &'static [Live] = &[
-        Live { name: "tries", what: "how many calls came to nothing", value: tries },
-        Live { name: "call", what: "the call, once it is there", value: call },
+        Live { name: "tries", what: "Failed tries. The number of unsuccessful calls so far. Example: `1`.", value: tries },
+        Live { name: "call", what: "Call ID. The active call, or null. Example: `\"3f2a9c0e5b7d41e8a6c4d2f0b1e39a57\"`.", value: call },
         Live {
             name: "waits_since",
-            what: "since when a caller waits who left his queue",
+            what: "Queued at. When a callback joined its queue. Example: `\"2026-12-24T09:30:00.000Z\"`.",
             value: waits_since,
         },
     ];
@@ -188,7 +195,7 @@ impl Resource for Appointment {
         by.into_iter().chain(to).map(|(kind, key)| Reference { kind, key }).collect()
     }
 
-    /// Nobody is called twice because it was said twice.
+    /// Keeps the progress, so that a repeated request does not place a second call.
     fn keeps(&mut self, former: &Appointment) {
         (self.tries, self.told, self.call) = (former.tries, former.told, former.call);
     }
@@ -232,7 +239,7 @@ fn waits_since(state: &State, tenant: TenantId, id: &str) -> Value {
     json!(callback.map(|callback| callback.queued.since.rfc3339()))
 }
 
-/// Times as people write them.
+/// Serialises times as RFC 3339.
 mod written {
     use super::*;
 
@@ -242,7 +249,7 @@ mod written {
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ClusterTime, D::Error> {
         let Some(text) = Option::<String>::deserialize(deserializer)? else { return Ok(ClusterTime(0)) };
-        let odd = || serde::de::Error::custom("a time is written such as 2026-12-25T07:00:00+01:00");
+        let odd = || serde::de::Error::custom("expected an RFC 3339 time, such as 2026-12-25T07:00:00+01:00");
         let at: jiff::Timestamp = text.parse().map_err(|_| odd())?;
         u64::try_from(at.as_millisecond()).map(ClusterTime).map_err(|_| odd())
     }
@@ -274,6 +281,6 @@ mod tests {
         };
         assert_eq!(one("early", "+44207946").check(), Ok(()));
         assert!(one("early", "").check().is_err() && one("early", "Bob").check().is_err());
-        assert!(one(&Appointment::id_in_queue("support", 7), "101").check().is_err(), "a queue's own");
+        assert!(one(&Appointment::id_in_queue("support", 7), "101").check().is_err(), "reserved for queue callbacks");
     }
 }

@@ -1,8 +1,8 @@
-//! Calls that the switch makes itself: when it is time, a node is told to make one, and what becomes of that is known here, so that nobody is
-//! called twice and nobody is forgotten with his node.
+//! Dispatches scheduled calls, conference dial-out and queue callbacks. When a call is due, an event instructs one node
+//! to originate it. Its progress is replicated, so that it is neither placed twice nor lost with a node.
 //!
-//! Whoever has left a queue and keeps his place is called when somebody has time and nobody was there before him. He waits at that place then:
-//! whoever has time next is his.
+//! A queue callback is placed when an agent is idle and no caller is ahead of it. The caller then waits at the original
+//! position, and gets the next idle agent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,34 +19,34 @@ use crate::outcome::Refusal;
 use crate::queues::{QueueStage, Queued};
 use crate::tables::State;
 
-/// Who does not answer is called so often; somebody who is to be put through to others, once.
+/// The number of tries for a wake-up call, fax or queue callback. Other scheduled calls are tried once.
 const TRIES: u32 = 3;
-/// After this time each.
+/// The interval between tries.
 const AGAIN_MS: u64 = 5 * 60_000;
-/// A node has made its call within this time, or another one is told to.
+/// If the instructed node has not created the call within this time, it is dispatched again.
 const MADE_MS: u64 = 10_000;
-/// One second's calls.
+/// The most calls dispatched in one tick, which is one second.
 const PER_TICK_MAX: usize = 100;
-/// Calls that the switch makes at once for one extension; others wait.
+/// The most concurrent scheduled calls of one extension; further ones wait.
 const AT_ONCE: usize = 10;
-/// What is dialled before an extension whose phones are to answer by themselves.
+/// The feature code that makes an extension's phones auto-answer.
 const INTERCOM: &str = "*80";
-/// Nobody is called for a queue after this time.
+/// A queue callback is dropped after this time.
 const CALLBACK_MS: u64 = 24 * 3_600_000;
 
 impl Appointment {
-    /// Nobody makes its call now, and it is not to wait for another try.
+    /// Whether the call is due, and no node is placing it.
     fn is_open(&self, now: ClusterTime) -> bool {
         self.at <= now && self.call.is_none() && self.told.is_none_or(|told| now.since_ms(told) > MADE_MS)
     }
 
-    /// What has come of its call can't be better.
+    /// Whether `call` has fulfilled this scheduled call, so that no further try is needed.
     fn is_kept_by(&self, call: &Call) -> bool {
         let is_sent = || match call.program.path.last().map(|step| &step.kind) {
             Some(StepKind::Named(Stand::Fax(stand))) => stand.is_done,
             _ => false,
         };
-        // Who is called back has his place again when he says that he wants it.
+        // An answer does not fulfil a callback: that is removed when the caller confirms and rejoins the queue.
         call.answer.is_some() && self.callback.is_none() && (!matches!(self.to, Purpose::Fax(_)) || is_sent())
     }
 
@@ -56,11 +56,11 @@ impl Appointment {
     }
 }
 
-/// One that is to be seen to.
+/// A scheduled call that is due.
 type Due = (TenantId, Arc<Appointment>);
 
 impl State {
-    /// Time has passed.
+    /// Runs on each tick: dispatches the due calls, drops expired callbacks, and serves the queues that have callbacks.
     pub(crate) fn keep_appointments(&mut self, step: &mut Step<'_>) {
         let now = step.now;
         let open = self.config.appointments.iter().filter(|(_, one)| one.is_open(now));
@@ -80,7 +80,7 @@ impl State {
         queues.into_iter().for_each(|tenant| self.serve_queues(step, tenant));
     }
 
-    /// Of those whose time has come the first ones whose makers have not enough under way.
+    /// Selects the first due calls that fit within the per-extension and per-tick limits.
     fn as_many_as_may_be(&self, now: ClusterTime, due: Vec<Due>) -> Vec<Due> {
         if due.is_empty() {
             return due;
@@ -98,9 +98,9 @@ impl State {
         may_be.take(PER_TICK_MAX).collect()
     }
 
-    /// The node with the fewest calls is to make this one.
+    /// Instructs the node with the fewest calls to originate this one.
     fn have_called(&mut self, step: &mut Step<'_>, tenant: TenantId, one: Appointment) {
-        // The list of such numbers may be another one by now.
+        // The emergency numbers may have changed since the call was scheduled.
         if self.is_emergency(tenant, &one.calls) {
             return self.give_up(step, tenant, &one);
         }
@@ -111,7 +111,7 @@ impl State {
         self.put_resource(tenant, Appointment { told: node.map(|_| step.now).or(one.told), ..one });
     }
 
-    /// Its call is there, once.
+    /// Links a new call to its scheduled call. Refuses a second call for the same one.
     pub(crate) fn begin_appointment(&mut self, call: &Call) -> Result<(), Refusal> {
         if call.appointment.is_empty() {
             return Ok(());
@@ -123,11 +123,11 @@ impl State {
         Ok(())
     }
 
-    /// Its call is over.
+    /// Completes, retries or gives up a scheduled call when its call ends.
     pub(crate) fn end_appointment(&mut self, step: &mut Step<'_>, call: &Call, cause: Cause) {
         let known = self.find::<Appointment>(call.tenant, &call.appointment);
         let Some(one) = known.filter(|one| one.call == Some(call.id)).cloned() else { return };
-        // He has not heard of what became of a node, and is called at once by another one.
+        // A lost node does not count as a try: another node calls at once.
         let is_lost = cause == Cause::NodeLost;
         let tries = one.tries.saturating_add(u32::from(!is_lost));
         let (at, told) =
@@ -156,9 +156,9 @@ impl State {
         self.tell_queue_of(step, (tenant, facts), &callback.queued, QueueStep::Abandoned);
     }
 
-    /// Somebody has come into a room that calls others.
+    /// Dials out to a conference room's configured numbers when a caller enters it.
     pub(crate) fn call_into(&mut self, step: &mut Step<'_>, call: &Call, room: &Room) {
-        // Those whom the switch has called into this room have nobody else called.
+        // A party that was itself dialled into a conference triggers no further calls.
         let made_for = self.find::<Appointment>(call.tenant, &call.appointment);
         if !call.appointment.is_empty() && made_for.is_none_or(|one| matches!(one.to, Purpose::Room(_))) {
             return;
@@ -167,7 +167,7 @@ impl State {
         let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
         let own = self.extension(call.tenant, payer).map(|_| payer.clone());
         for number in room.calls.iter().filter(|number| **number != who) {
-            // An extension pays for each call. So a stranger has nobody called outside.
+            // An extension pays for each call, so a PSTN caller cannot trigger outbound calls.
             let by = own.clone().unwrap_or_else(|| number.clone());
             if self.extension(call.tenant, &by).is_none() {
                 continue;
@@ -186,9 +186,10 @@ impl State {
         }
     }
 
-    // ---- queues ----
+    // ---- queue callbacks ----
 
-    /// He hangs up now, and keeps his place. Who can't be noted down any more has left.
+    /// Turns a waiting caller, who is hanging up, into a callback at the same position. If the callback cannot be
+    /// stored, the caller counts as having left the queue.
     pub(crate) fn postpone(&mut self, step: &mut Step<'_>, call: &Call, queued: Queued, stand: &QueueStand) {
         let party = self.who_is_served(call).clone();
         let is_there = |one: &Appointment| {
@@ -220,7 +221,8 @@ impl State {
         self.put_resource(call.tenant, one);
     }
 
-    /// His old place, for a caller who was called for it, or calls again himself. How long he may wait counts anew.
+    /// Removes the caller's callback and returns its queue entry, whether Tandem called back or the caller called
+    /// again. The maximum wait starts over.
     pub(crate) fn kept_place(&mut self, now: ClusterTime, call: &Call, queue: &str) -> Option<Queued> {
         let number = &self.who_is_served(call).number;
         let is_his = |one: &&Appointment| {
@@ -232,11 +234,11 @@ impl State {
         known.callback.map(|callback| Queued { since: now, ..callback.queued })
     }
 
-    /// Whoever is next and has hung up is called while somebody has time for him.
+    /// Places the callbacks that are next in their queues, while there are idle agents for them.
     pub(crate) fn call_back(&mut self, step: &mut Step<'_>, tenant: TenantId) {
         let kept: Vec<Appointment> = self.callbacks(tenant).cloned().collect();
         let now = step.now;
-        // Who is being called is there soon.
+        // Callbacks in progress will soon need an agent.
         let coming = kept.iter().filter(|one| one.at <= now && !one.is_open(now));
         let mut called: Vec<String> = coming.filter_map(|one| one.queue().map(str::to_owned)).collect();
         for one in kept.into_iter().filter(|one| one.is_open(now)) {
@@ -245,7 +247,7 @@ impl State {
             let able = self.idle_agents(tenant, queue).filter(|agent| agent.has(skill, *level)).count();
             let before = self.waiting_before(tenant, &queued.queue, Some(queued.place));
             let coming = called.iter().filter(|other| **other == queued.queue).count();
-            // His turn has come when a node was told, whatever has become of that.
+            // A callback that was already dispatched stays next, whatever came of that dispatch.
             let is_next = able > coming.saturating_add(usize::try_from(before).unwrap_or(usize::MAX));
             if is_next || one.told.is_some() {
                 called.push(queued.queue.clone());
@@ -305,9 +307,9 @@ mod tests {
         at(&mut state, 2_000, configure(vec![ConfigChange::put("acme", one)]));
         assert_eq!(at(&mut state, 49_999, Command::Tick), 0);
         assert_eq!(at(&mut state, 50_000, Command::Tick), 1);
-        assert_eq!(at(&mut state, 51_000, Command::Tick), 0, "a node was told");
+        assert_eq!(at(&mut state, 51_000, Command::Tick), 0, "already dispatched to a node");
         at(&mut state, 51_000, begins(11));
-        assert_eq!(at(&mut state, 90_000, Command::Tick), 0, "it rings");
+        assert_eq!(at(&mut state, 90_000, Command::Tick), 0, "the call is ringing");
         at(&mut state, 91_000, end_call(11, CallChange::default()));
         assert_eq!(at(&mut state, 92_000, Command::Tick), 0);
         assert_eq!(at(&mut state, 91_000 + AGAIN_MS, Command::Tick), 1);
@@ -319,7 +321,7 @@ mod tests {
             checkpoint(12, CallChange { phase: Some(CallPhase::Answered), note, ..CallChange::default() }),
         );
         at(&mut state, 410_000, end_call(12, CallChange::default()));
-        assert!(state.config.appointments.is_empty(), "he is awake");
+        assert!(state.config.appointments.is_empty(), "an answered wake-up call is complete");
 
         at(&mut state, 420_000, configure(vec![ConfigChange::put("acme", other)]));
         assert_eq!(at(&mut state, 500_000, Command::Tick), 1);
@@ -327,9 +329,9 @@ mod tests {
         assert_eq!(
             at(&mut state, 540_000, end_call(13, CallChange::default())),
             1,
-            "who made it hears that it was missed"
+            "the missed call emits an event"
         );
-        assert!(state.config.appointments.is_empty(), "only sleepers and machines are called again");
+        assert!(state.config.appointments.is_empty(), "only wake-up calls and faxes are retried");
     }
 
     #[test]
@@ -342,7 +344,7 @@ mod tests {
         let queue = Queue { name: "support".into(), ..Queue::default() };
         let changes = changes.chain([ConfigChange::put("acme", queue)]).collect();
         run_at(&mut state, 2_000, propose(1, 100, configure(changes)));
-        // Those who wait for their turn at home take nobody's place either.
+        // Waiting queue callbacks do not count towards the dispatch limits either.
         for place in 0..200 {
             let (queue, since) = ("support".to_owned(), ClusterTime(2_000));
             let queued = Queued { queue, place, since, in_vain: 0, stage: QueueStage::Waits };
@@ -373,7 +375,7 @@ mod tests {
         };
         assert!(make(100, 0..500, "101"));
         assert!(!make(101, 500..501, "101"));
-        assert!(make(102, 7..8, "101"), "one that is there can be changed");
+        assert!(make(102, 7..8, "101"), "an existing one can be changed");
         assert!(make(103, 500..501, "102"));
     }
 }

@@ -14,7 +14,7 @@ fn three() -> State {
     state
 }
 
-/// A call of node 1 (or 2) between two legs that was answered.
+/// Creates an answered call with two legs. Node 2 owns call 2, and node 1 owns all others.
 fn talking(state: &mut State, id: u64) {
     let node = if id == 2 { 2 } else { 1 };
     run(state, propose(node, 100 + 2 * id, create_call(id)));
@@ -111,7 +111,7 @@ fn a_witness_and_a_node_without_a_lease_take_no_call() {
     talking(&mut state, 1);
     state.nodes.records.get_mut(&NodeId(2)).unwrap().role = Role::Witness;
     died(&mut state, 3);
-    // It waits for one that may take it.
+    // The call waits for an eligible node.
     let applied = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
     assert_eq!((moves(&applied), cdrs(&applied).len()), (vec![], 0));
 }
@@ -146,10 +146,10 @@ fn an_owner_hands_a_call_that_talks_to_a_node_that_takes_calls_and_to_no_other()
     let refused =
         |state: &mut State, seq, command| run(state, propose(1, seq, command)).outcomes.remove(0).is_err();
     assert!(refused(&mut state, 191, hand_over(1, 1)) && refused(&mut state, 192, hand_over(1, 9)));
-    assert!(refused(&mut state, 193, hand_over(4, 2)), "it rings");
+    assert!(refused(&mut state, 193, hand_over(4, 2)), "the call is still ringing");
     run(&mut state, propose(1, 194, drain(2, true)));
-    assert!(refused(&mut state, 195, hand_over(1, 2)), "it is being emptied");
-    assert!(run(&mut state, propose(2, 190, hand_over(1, 3))).outcomes[0].is_err(), "not its owner");
+    assert!(refused(&mut state, 195, hand_over(1, 2)), "the target node is draining");
+    assert!(run(&mut state, propose(2, 190, hand_over(1, 3))).outcomes[0].is_err(), "the proposer is not the owner");
     state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
     state.calls.active.get_mut(&CallId(1)).unwrap().invite = Some(Invite::from(&b"INVITE"[..]));
     let applied = run(&mut state, propose(1, 196, hand_over(1, 3)));
@@ -157,7 +157,7 @@ fn an_owner_hands_a_call_that_talks_to_a_node_that_takes_calls_and_to_no_other()
     assert_eq!(
         state.calls.active[&CallId(1)].invite,
         None,
-        "its caller has heard the answer, and is not told again"
+        "the caller has the answer, so the INVITE is dropped"
     );
 }
 
@@ -182,7 +182,7 @@ fn a_node_that_is_emptied_gets_no_calls_until_it_is_a_new_process_or_told_otherw
 #[test]
 fn what_began_a_call_is_kept_until_its_end_and_lets_it_ring_on_elsewhere() {
     let mut state = three();
-    let Command::CreateCall { node_epoch, call, .. } = create_call(4) else { panic!("no CreateCall") };
+    let Command::CreateCall { node_epoch, call, .. } = create_call(4) else { panic!("expected CreateCall") };
     let invite = Invite::from(&b"INVITE"[..]);
     let long = Invite::from(&[b'x'; bounds::INVITE_MAX + 1][..]);
     let refused = Command::CreateCall { node_epoch, call: call.clone(), invite: Some(long) };
@@ -196,7 +196,8 @@ fn what_began_a_call_is_kept_until_its_end_and_lets_it_ring_on_elsewhere() {
     assert!(state.calls.active.is_empty());
 }
 
-/// Calls 1 and 2 of nodes 1 and 2; the leases of all nodes have ended, that of node 2 last, at this time and not by itself.
+/// Nodes 1 and 2 own calls 1 and 2, and all leases have ended. Node 2's lease ends last, by expiry, at the returned
+/// time.
 fn all_lost() -> (State, ClusterTime) {
     let mut state = three();
     talking(&mut state, 1);
@@ -261,7 +262,7 @@ fn a_node_that_is_being_emptied_takes_a_call_rather_than_nobody() {
     assert_eq!(moves(&died(&mut state, 1)), [(1, 3, moved(2, true))]);
 }
 
-/// Node `id` as a new process, which renews at once.
+/// Restarts node `id` as a new incarnation, which renews its lease at once.
 fn starts_anew(state: &mut State, now: u64, id: u64) -> Vec<Applied> {
     let record = NodeRecord { incarnation: Incarnation(2), ..node(id) };
     let commands = [(1, Command::NodeStarted { node: record }), (0, renew(2, 1))];
@@ -288,7 +289,7 @@ fn after_a_long_power_cut_calls_end_when_their_nodes_were_lost_though_all_leases
         let expected = if late { vec![(CallId(1), first), (CallId(2), second)] } else { vec![] };
         assert_eq!(ended, expected);
     }
-    // A node that only could not renew may have carried its calls all the time.
+    // A node that only failed to renew its lease may have carried its calls the whole time.
     let mut state = three();
     talking(&mut state, 1);
     let lease = state.nodes.leases[&NodeId(1)];

@@ -1,4 +1,4 @@
-//! Bounds of what an owner says about its call.
+//! Size and range checks for the call state that an owner proposes.
 
 use crate::bounds::*;
 use crate::calls::{Attempt, DialogRecord, LegRecord, Program, StepKind};

@@ -32,7 +32,7 @@ fn a_created_call_is_in_the_table_with_its_legs_and_announced() {
 fn a_start_after_the_stamp_is_moved_to_it() {
     let mut state = started();
     let Command::CreateCall { node_epoch, mut call, invite } = create_call(1) else {
-        panic!("no CreateCall")
+        panic!("expected CreateCall")
     };
     call.start = ClusterTime(999_999);
     run_at(&mut state, 9000, propose(1, 90, Command::CreateCall { node_epoch, call, invite }));
@@ -156,7 +156,7 @@ fn an_ended_call_leaves_no_rows() {
 fn overlong_names_of_parties_are_cut_at_a_character() {
     let mut state = started();
     let Command::CreateCall { node_epoch, mut call, invite } = create_call(1) else {
-        panic!("no CreateCall")
+        panic!("expected CreateCall")
     };
     call.from = Party { number: "é".repeat(100), name: "n".repeat(500) };
     assert!(outcome(&mut state, 90, Command::CreateCall { node_epoch, call, invite }).is_ok());
@@ -167,7 +167,7 @@ fn overlong_names_of_parties_are_cut_at_a_character() {
 #[test]
 fn a_call_under_a_stale_node_epoch_or_for_another_owner_is_refused() {
     let mut state = started();
-    let Command::CreateCall { call, .. } = create_call(1) else { panic!("no CreateCall") };
+    let Command::CreateCall { call, .. } = create_call(1) else { panic!("expected CreateCall") };
     let stale = Command::CreateCall { node_epoch: NodeEpoch(9), call: call.clone(), invite: None };
     assert_eq!(outcome(&mut state, 90, stale), Err(Refusal::StaleNodeEpoch { current: NodeEpoch(1) }));
     let foreign = NewCall { owner: NodeId(2), ..call.clone() };
