@@ -12,19 +12,20 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 impl State {
-    /// Whether the provider's `inner_networks` let a tenant's URL reach this private address.
+    /// Whether the provider's `inner_networks` allow a tenant's URL to reach this private address.
     pub fn allows_inner_address(&self, address: IpAddr) -> bool {
         let mut inner = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
         inner.any(|inner| inner.addresses().is_some_and(|network| network.has(address)))
     }
 
-    /// A callflow of a tenant, without the steps that its plans don't come with: a call that would go there ends.
+    /// Returns a tenant's call flow without the paid steps that its plans lack. A call that would enter such a step
+    /// ends.
     pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
         let flow = self.config.flows.get(&(tenant, name.to_owned()))?;
         Some(self.within_plans(tenant, Arc::clone(flow)))
     }
 
-    /// Any callflow, without the steps that the tenant's plans don't come with.
+    /// Removes from `flow` the paid steps that the tenant's plans lack.
     pub fn within_plans(&self, tenant: TenantId, mut flow: Arc<Callflow>) -> Arc<Callflow> {
         while let Some(missing) = self.lacks(tenant, &*flow) {
             Arc::make_mut(&mut flow).leave_out(missing);

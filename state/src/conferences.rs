@@ -15,11 +15,12 @@ pub use participant::{RoomChange, Seat};
 /// The replicated tables of conferences.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConferenceTables {
-    /// Derived: who is in rooms, by tenant, room and since when.
+    /// Derived: conference participants, by tenant, room and join time.
     pub participants: OrdMap<(TenantId, String, ClusterTime, CallId), ()>,
 }
 
 impl State {
+    /// The call's key in [`ConferenceTables::participants`], if it is in a conference.
     pub(crate) fn seat(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
         call.seat.as_ref().map(|seat| (call.tenant, seat.room.clone(), seat.since, call.id))
     }

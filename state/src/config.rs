@@ -1,4 +1,5 @@
-//! The provider's configuration: tenants and what belongs to them. What the apply file says ends here.
+//! The replicated configuration: the provider's and the tenants' resources, and the changes that the apply file and the
+//! API make to them.
 
 pub mod apply_file;
 mod changes;
@@ -13,48 +14,46 @@ use tandem_encoding::Record;
 pub use index::ConfigIndex;
 pub use resource::*;
 
-/// One change of configuration.
-#[expect(clippy::large_enum_variant, reason = "what is put is seldom removed again")]
+/// One change to the configuration.
+#[expect(clippy::large_enum_variant, reason = "most changes are puts, the large variant")]
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum ConfigChange {
-    /// Makes or replaces a resource. Refused if it refers to what is not there.
+    /// Creates or replaces a resource. Refused if it refers to a resource that does not exist.
     #[n(1)]
     Put {
-        /// The name of the tenant that it belongs to (a tenant belongs to itself); empty: the provider.
+        /// The name of the owning tenant, or empty for the provider. A tenant owns itself.
         #[n(1)]
         tenant: String,
-        /// What.
         #[n(2)]
         resource: AnyResource,
     },
-    /// Removes a resource. Refused while something else refers to it. A tenant goes with all it has, but for its CDRs, and
-    /// not while it has calls.
+    /// Removes a resource. Refused while another resource refers to it.
+    ///
+    /// Removing a tenant removes all its resources but keeps its CDRs, and is refused while the tenant has calls.
     #[n(2)]
     Remove {
-        /// The name of the tenant that it belongs to; empty: the provider.
+        /// The name of the owning tenant, or empty for the provider.
         #[n(1)]
         tenant: String,
-        /// Which noun.
         #[n(2)]
         kind: Kind,
-        /// By its key.
         #[n(3)]
         key: String,
     },
 }
 
 impl ConfigChange {
-    /// Makes a tenant or changes its own fields.
+    /// Creates a tenant or changes its own fields.
     pub fn tenant(tenant: Tenant) -> ConfigChange {
         ConfigChange::put(tenant.name.clone(), tenant)
     }
 
-    /// Makes or replaces something of a tenant.
+    /// Creates or replaces a resource of `tenant`.
     pub fn put(tenant: impl Into<String>, resource: impl Into<AnyResource>) -> ConfigChange {
         ConfigChange::Put { tenant: tenant.into(), resource: resource.into() }
     }
 
-    /// Removes something of a tenant.
+    /// Removes a resource of `tenant`.
     pub fn remove<T: Listed>(tenant: impl Into<String>, key: impl Into<String>) -> ConfigChange {
         ConfigChange::Remove { tenant: tenant.into(), kind: T::KIND, key: key.into() }
     }

@@ -9,13 +9,13 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 impl State {
-    /// An outside number, in E.164 form, and whose it is.
+    /// Looks up a DID in E.164 form, and returns it with its tenant.
     pub fn outside_number(&self, number: &str) -> Option<(TenantId, &Number)> {
         let (tenant, key) = self.index.claims.get(&(Kind::Number, number.to_owned()))?;
         Some((*tenant, self.find(*tenant, key)?))
     }
 
-    /// Whether somebody who dials this needs help: no rule and no limit stands in its way.
+    /// Whether `dialled` is one of the tenant's emergency numbers. Emergency calls bypass all restrictions and limits.
     pub fn is_emergency(&self, tenant: TenantId, dialled: &str) -> bool {
         let rules = self.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
         rules.is_some_and(|rules| rules.emergency.iter().any(|number| number == dialled))

@@ -17,27 +17,27 @@ pub use members::{Absence, Agent, AgentState, QueueFigures, QueueStage, Queued, 
 /// The replicated tables of queues.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct QueueTables {
-    /// Who serves queues, and what is known of him, by tenant and extension.
+    /// Agent status, by tenant and extension.
     pub agents: OrdMap<(TenantId, String), Agent>,
-    /// What queues and agents did, by tenant and the hour's beginning.
+    /// Hourly queue and agent statistics, by tenant and start of the hour.
     pub statistics: OrdMap<(TenantId, ClusterTime, Subject), QueueFigures>,
-    /// Places in queues are never given twice.
+    /// The last position assigned in any queue. Positions are never reused.
     pub last_position: u64,
-    /// Derived: callers for whom nobody has had time yet, by tenant, queue and place.
+    /// Derived: waiting callers that are not currently offered to an agent, by tenant, queue and position.
     pub waiting: OrdMap<(TenantId, String, u64), CallId>,
-    /// Derived: whom queues ring, and for which call.
+    /// Derived: the call that is offered to each ringing agent.
     pub offers: OrdMap<(TenantId, String), CallId>,
 }
 
 impl State {
-    /// Those who have left a queue of a tenant and keep their places.
+    /// The tenant's pending queue callbacks: callers who hung up and keep their positions.
     pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &Appointment> {
         let first = (tenant, Appointment::IN_QUEUE.to_string());
         let rows = self.config.appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
         rows.map(|(_, one)| &**one)
     }
 
-    /// Makes of a caller in a queue what the queue's agents and its other callers have to know.
+    /// Adds a queued call to the `waiting` or `offers` index.
     pub(crate) fn queue(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
         match &queued.stage {

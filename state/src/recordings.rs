@@ -15,13 +15,14 @@ pub use status::Tape;
 /// The replicated tables of call recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RecordingTables {
-    /// How long calls of each tenant were recorded on each day since 1970, in ms.
+    /// Recorded milliseconds, by tenant and day since the Unix epoch.
     pub daily_ms: OrdMap<(TenantId, u64), u64>,
-    /// Derived: calls that are recorded.
+    /// Derived: the calls that are being recorded.
     pub active: OrdMap<(TenantId, CallId), ()>,
 }
 
 impl State {
+    /// The call's key in [`RecordingTables::active`], if it is being recorded.
     pub(crate) fn taped(call: &Call) -> Option<(TenantId, CallId)> {
         call.tape.as_ref()?.since.map(|_| (call.tenant, call.id))
     }

@@ -24,26 +24,26 @@ pub use pin_failures::Guesses;
 /// The replicated tables of tenants.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TenantTables {
-    /// Ids of tenants are never used again.
+    /// The last tenant ID assigned. IDs are never reused.
     pub last_id: TenantId,
     /// Derived, not in snapshots: tenants by name.
     pub by_name: OrdMap<String, TenantId>,
-    /// Derived: how many calls and bindings each tenant has, for its limits.
+    /// Derived: each tenant's current usage, for its limits.
     pub usage: OrdMap<TenantId, Usage>,
     /// Derived: tokens by the SHA-256 of their secrets.
     pub tokens: OrdMap<([u8; 32], TenantId, String), ()>,
 }
 
-/// What a tenant uses now.
+/// A tenant's current usage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Usage {
-    /// Calls up.
+    /// Active calls.
     pub calls: u32,
-    /// Bindings.
+    /// Registered contacts.
     pub registrations: u32,
-    /// Money that is set aside for its calls.
+    /// Credit reserved for active calls.
     pub reserved: Money,
-    /// Seconds of free minutes that are set aside for them.
+    /// Seconds of free minutes reserved for active calls.
     pub free_s: u32,
 }
 
@@ -53,48 +53,45 @@ impl State {
         self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
     }
 
-    /// The tenant of a SIP domain (in any case).
+    /// Looks up a tenant by its SIP domain, ignoring case.
     pub fn tenant_by_domain(&self, domain: &str) -> Option<(TenantId, &Tenant)> {
         let id = self.index.claims.get(&(Kind::Tenant, domain.to_ascii_lowercase()))?.0;
         Some((id, self.tenant(id)?))
     }
 
-    /// The tenant of a name.
     pub fn tenant_by_name(&self, name: &str) -> Option<(TenantId, &Tenant)> {
         let id = *self.tenants.by_name.get(name)?;
         Some((id, self.tenant(id)?))
     }
 
-    /// The tenant of an id.
     pub fn tenant(&self, id: TenantId) -> Option<&Tenant> {
         self.all_of(id).next()
     }
 
-    /// The tenants of a reseller.
+    /// The tenants whose reseller is the tenant `name`.
     pub fn sold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
         let all = self.config.tenants.iter().map(|((id, _), tenant)| (*id, &**tenant));
         all.filter(move |(_, tenant)| !name.is_empty() && tenant.reseller == name)
     }
 
-    /// An extension of a tenant.
     pub fn extension(&self, tenant: TenantId, number: &str) -> Option<&Extension> {
         self.find(tenant, number)
     }
 
-    /// The extensions at whose phones somebody is reached: his own, and those where he sits.
+    /// The extensions whose phones ring for `number`: its own, and those where its user is logged in by hot desking.
     pub fn desks_of<'a>(&'a self, tenant: TenantId, number: &'a str) -> impl Iterator<Item = &'a str> {
         let own = Reference { kind: Kind::Extension, key: number.to_owned() };
         let others = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::Extension);
         std::iter::once(number).chain(others.map(|by| by.key.as_str()))
     }
 
-    /// Who calls by the phones of this extension: who sits there, or its own user.
+    /// The extension as which the phones of `number` place calls: the hot-desk guest, or else `number` itself.
     pub fn user_at<'a>(&'a self, tenant: TenantId, number: &'a str) -> &'a str {
         let guest = self.extension(tenant, number).map(|desk| desk.guest.as_str());
         guest.filter(|guest| !guest.is_empty()).unwrap_or(number)
     }
 
-    /// Whether a tenant may keep so many bytes more of prompts, messages and recordings.
+    /// Whether the tenant's storage limit allows `more` bytes of prompts, voicemail and recordings.
     pub fn has_storage(&self, tenant: TenantId, more: u64) -> bool {
         let limit = self.tenant(tenant).and_then(|config| config.limits.storage_mb);
         let Some(limit) = limit.map(|limit| u64::from(limit) * 1_000_000) else { return true };
@@ -105,7 +102,7 @@ impl State {
         objects.chain(messages).chain(recordings).sum::<u64>().saturating_add(more) <= limit
     }
 
-    /// The token whose SHA-256 this is, with its owner.
+    /// Looks up a token and its owner by the SHA-256 of its secret.
     pub fn token_by_hash(&self, hash: &[u8; 32]) -> Option<(TenantId, &Token)> {
         let from = (*hash, TenantId::PROVIDER, String::new());
         let ((found, owner, id), ()) = self.tenants.tokens.range(from..).next()?;

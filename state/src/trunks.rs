@@ -15,14 +15,14 @@ pub use health::{Carried, Demotion, Service, Share, Shortcoming};
 /// The replicated tables of trunks.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TrunkTables {
-    /// How each carrier served lately.
+    /// Each trunk's recent call quality, by trunk name.
     pub health: OrdMap<String, Service>,
-    /// Derived: how many calls each trunk carries, both ways together.
+    /// Derived: active calls on each trunk, inbound and outbound together.
     pub channels_in_use: OrdMap<String, u32>,
 }
 
 impl State {
-    /// How many calls more a trunk can take; `None`: any number.
+    /// The number of free channels on a trunk, or `None` if it has no limit.
     pub fn free_channels(&self, trunk: &Trunk) -> Option<u32> {
         let up = self.trunks.channels_in_use.get(&trunk.name).copied().unwrap_or(0);
         trunk.channels.map(|channels| channels.saturating_sub(up))

@@ -1,4 +1,4 @@
-//! Callflows: what a caller goes through before two people talk.
+//! The call flow resource: a tenant's IVR or dialplan, as a graph of steps.
 
 use std::collections::BTreeMap;
 
@@ -9,23 +9,25 @@ use utoipa::ToSchema;
 
 use crate::config::{Kind, Reference, Resource, Unfit, check_name};
 
-/// A graph of named steps. A step is one kind with its settings; on how it ends, `then` names the step that follows.
+/// A call flow (IVR, dialplan): a graph of named steps. Each step performs one action and ends with an outcome. The
+/// step's `then` maps outcomes to next steps, and an outcome without a next step ends the call.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Callflow {
-    /// By which numbers lead to it.
+    /// Name. Identifies the call flow in the tenant; numbers route to it by this name. 1 to 63 letters, digits, `.`,
+    /// `_` and `-`. Example: `"front-desk"`.
     #[n(1)]
     pub name: String,
-    /// The first step.
+    /// First step. The name of the step at which a call enters the flow. Example: `"greet"`.
     #[n(2)]
     pub start: String,
-    /// All steps, by their names.
+    /// Steps. All steps of the flow, keyed by step name. Example: `{"greet":{"play":{"prompt":"welcome"}}}`.
     #[n(3)]
     pub steps: BTreeMap<String, Step>,
 }
 
 impl Callflow {
-    /// Takes out all steps of a kind.
+    /// Removes all steps of one kind, and the transitions to them.
     pub(crate) fn leave_out(&mut self, kind: &str) {
         let gone = self.steps.extract_if(.., |_, step| step.kind() == kind);
         let gone: Vec<String> = gone.map(|(name, _)| name).collect();

@@ -1,4 +1,4 @@
-//! Networks of the provider's own that customers' flows may reach.
+//! The allowlist of private networks that tenants' webhooks and calendar URLs may reach (SSRF protection).
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,12 +8,12 @@ use crate::bounds::INNER_NETWORKS_MAX;
 use crate::config::{Resource, Unfit};
 use crate::trunks::trunk::Network;
 
-/// A network that is not public, and in which the step `http` may ask servers all the same. All others are refused, so that no customer reaches
-/// into the provider's own house.
+/// A private network that webhooks (the `http` step) and calendar URLs may reach. Tandem refuses all other private
+/// addresses, so that tenants cannot send requests into the provider's internal network.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct InnerNetwork {
-    /// Such as `10.20.0.0/16`.
+    /// Network. An IPv4 or IPv6 network in CIDR notation, or a single address. Example: `"10.20.0.0/16"`.
     #[n(1)]
     pub network: String,
 }
@@ -41,7 +41,7 @@ impl Resource for InnerNetwork {
 }
 
 impl InnerNetwork {
-    /// Its addresses.
+    /// The parsed network, or `None` if it is invalid.
     pub fn addresses(&self) -> Option<Network> {
         self.network.parse().ok()
     }

@@ -1,4 +1,4 @@
-//! Files of a tenant, such as prompts. Their bytes are never in the log.
+//! Metadata of a tenant's files, such as prompts. The content is never in the Raft log.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,21 +8,23 @@ use crate::bounds::OBJECTS_MAX;
 use crate::config::{Resource, Unfit, check_name};
 use crate::ids::{ClusterTime, FileHash};
 
-/// A file. The nodes have its bytes under their hash.
+/// A tenant's file, such as a prompt or a PDF to fax. The nodes store the content under its hash.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Object {
-    /// By which it is found, such as the `prompt` of a step.
+    /// Name. Identifies the file in the tenant, for example in a step's `prompt`. 1 to 63 letters, digits, `.`, `_` and
+    /// `-`. Example: `"main-menu"`.
     #[n(1)]
     pub name: String,
-    /// SHA-256 of its bytes, in hexadecimal digits.
+    /// Content hash. The SHA-256 of the content, as 64 hexadecimal digits.
+    /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(2)]
     #[schema(value_type = String)]
     pub hash: FileHash,
-    /// Its size.
+    /// Size. The length of the content in bytes. Example: `48044`.
     #[n(3)]
     pub bytes: u64,
-    /// When it came.
+    /// Upload time. When the file was uploaded, in milliseconds since the Unix epoch. Example: `1798106400000`.
     #[n(4)]
     #[schema(value_type = u64)]
     pub created: ClusterTime,

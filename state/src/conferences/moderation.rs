@@ -1,7 +1,7 @@
-//! Rooms: who is in one, who is heard there, and where all of them meet.
+//! Conference membership and moderation: joining, leaving, muting, locking, and the choice of the mixing node.
 //!
-//! A caller is in a room while his call stands at a step that says so, as with queues. All who are in one are to be at one node, that of
-//! whoever is there longest: other nodes hand their callers over to it.
+//! As with queues, a call is a participant while its call flow is at a `room` step. A conference is mixed on the node
+//! of its longest-present participant, and other nodes hand their participants' calls over to that node.
 
 use tandem_callflow::{RoomStand, Stand};
 
@@ -17,7 +17,7 @@ use crate::outcome::{Outcome, Reply};
 use crate::tables::State;
 
 impl Call {
-    /// The room that its callflow has its caller in.
+    /// The state of the `room` step, if the call flow has admitted the caller to a conference.
     fn stands_in_room(&self) -> Option<&RoomStand> {
         match &self.program.path.last()?.kind {
             StepKind::Named(Stand::Meet(stand)) => Some(stand).filter(|stand| !stand.room.is_empty()),
@@ -27,7 +27,7 @@ impl Call {
 }
 
 impl State {
-    /// Whether a caller is in a room, by where his call stands now.
+    /// Makes the call join or leave a conference to match its current call flow step.
     pub(crate) fn follow_room(&mut self, step: &mut Step<'_>, call: &mut Call) {
         let stand = call.stands_in_room().cloned();
         if let (Some(seat), Some(stand)) = (&mut call.seat, &stand)
@@ -39,7 +39,7 @@ impl State {
         self.leave_room(step, call);
         if let Some(RoomStand { room, moderates, .. }) = stand {
             let settings = self.find::<Room>(call.tenant, &room).cloned();
-            // Many may have been let in at once.
+            // Several callers may have been admitted concurrently, so check the capacity again.
             let places = settings.as_ref().map_or(u32::MAX, |room| room.members);
             let others = self.seated_in(call.tenant, &room).filter(|(other, _)| other.id != call.id).count();
             if usize::try_from(places).is_ok_and(|places| others >= places) {
@@ -55,7 +55,7 @@ impl State {
         }
     }
 
-    /// He is there no more; or his call is over.
+    /// Removes the call from its conference, because it has left the step or has ended.
     pub(crate) fn leave_room(&self, step: &mut Step<'_>, call: &mut Call) {
         let Some(seat) = call.seat.take() else { return };
         tell_room(step, call, &seat.room, RoomStep::Left);
@@ -63,7 +63,7 @@ impl State {
         let others = || self.seated_in(call.tenant, &seat.room).filter(|(other, _)| other.id != call.id);
         let is_own = |other: &Call| self.extension(call.tenant, &self.who_is_served(other).number).is_some();
         let is_over = pages && !seat.muted;
-        // Whom the switch has called outside costs money, and is there for those of the house.
+        // PSTN legs that Tandem originated cost money, so they end when the tenant's last extension leaves.
         let is_left_alone = !others().any(|(other, _)| is_own(other));
         let goes = |other: &Call| is_over || is_left_alone && !other.appointment.is_empty();
         others().filter(|(other, _)| goes(other)).for_each(|(other, _)| {
@@ -71,7 +71,7 @@ impl State {
         });
     }
 
-    /// Who is there longest records a room that is to be recorded.
+    /// Starts the recording of a room with `record`, on the call of its longest-present participant.
     pub(crate) fn tape_room(&mut self, step: &mut Step<'_>, tenant: TenantId, room: &str) {
         if !self.find::<Room>(tenant, room).is_some_and(|room| room.record) {
             return;
@@ -83,7 +83,7 @@ impl State {
         }
     }
 
-    /// Whether this call is the one by which its room is recorded.
+    /// Whether this call carries the recording of its conference.
     pub(crate) fn tapes_room(&self, call: &Call) -> bool {
         let Some(seat) = &call.seat else { return false };
         let is_first =
@@ -137,7 +137,7 @@ impl State {
         }
     }
 
-    /// That of somebody who is muted already is no news.
+    /// Mutes or unmutes a participant. Emits no event if nothing changes.
     fn mute(&mut self, step: &mut Step<'_>, id: CallId, on: bool) {
         let call = self.calls.active.get(&id);
         let seat = call.and_then(|call| call.seat.as_ref()).filter(|seat| seat.muted != on);
@@ -154,7 +154,7 @@ impl State {
         }
     }
 
-    /// Who is in a room, the first one first.
+    /// The participants of a conference, in the order in which they joined.
     pub fn seated_in(&self, tenant: TenantId, room: &str) -> impl Iterator<Item = (&Call, &Seat)> {
         let (start, room) = ((tenant, room.to_owned(), ClusterTime(0), CallId(0)), room.to_owned());
         let rows = self.conferences.participants.range(start..).map(|(row, ())| row);
@@ -163,12 +163,12 @@ impl State {
             .filter_map(|call| Some((call, call.seat.as_ref()?)))
     }
 
-    /// Whether nobody else is let in.
+    /// Whether the conference is locked against new participants.
     pub fn is_locked(&self, tenant: TenantId, room: &str) -> bool {
         self.seated_in(tenant, room).any(|(_, seat)| seat.locks)
     }
 
-    /// Where those meet who are in the room of this call, or whom its caller hears.
+    /// The node on which this call must be mixed: that of its conference, or that of the call it monitors.
     pub fn meeting_place(&self, call: &Call) -> Option<NodeId> {
         if let Some(observer) = call.observes.as_ref().filter(|observer| !observer.took_over) {
             return self.calls.active.get(&observer.call).map(|of| of.owner);
@@ -176,7 +176,7 @@ impl State {
         self.seated_in(call.tenant, &call.seat.as_ref()?.room).map(|(first, _)| first.owner).next()
     }
 
-    /// Where others of its room are who can stay there, of a call that has to leave a node.
+    /// For a call that must leave its node: an eligible node that has another participant of the same conference.
     pub(crate) fn meets_others_at(&self, call: CallId, is_good: impl Fn(NodeId) -> bool) -> Option<NodeId> {
         let call = self.calls.active.get(&call)?;
         let mut others = self.seated_in(call.tenant, &call.seat.as_ref()?.room).map(|(other, _)| other.owner);

@@ -1,59 +1,53 @@
-//! Who is in a room.
+//! Conference participants, and the moderation commands that change them.
 
 use tandem_encoding::Record;
 
 use crate::ids::*;
 
-/// A caller who is in a room; it stays with his call for as long.
+/// A call's membership in a conference. It is stored in the call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Seat {
-    /// Which.
     #[n(1)]
     pub room: String,
-    /// Since when.
+    /// When the participant joined.
     #[n(2)]
     pub since: ClusterTime,
-    /// He leads the conference.
     #[n(3)]
     pub moderates: bool,
-    /// The others don't hear him.
     #[n(4)]
     pub muted: bool,
-    /// He was there when the room was locked: it is for as long as one of these is.
+    /// Set if the participant was present when the room was locked. The lock lasts while any such participant remains.
     #[n(5)]
     pub locks: bool,
 }
 
-/// What is changed in a room while people are in it.
+/// A change to a running conference.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum RoomChange {
-    /// Somebody is muted, or is not any more.
+    /// Mutes or unmutes one participant.
     #[n(1)]
     Mute {
-        /// By his call.
         #[n(1)]
         call: CallId,
-        /// Whether he is.
         #[n(2)]
         on: bool,
     },
-    /// All but this one are muted, and those who moderate.
+    /// Mutes everyone except this participant and the moderators.
     #[n(2)]
     MuteOthers(#[n(1)] CallId),
-    /// Nobody else is let in, or people are again.
+    /// Locks or unlocks the conference.
     #[n(3)]
     Lock {
-        /// Who wants it, if he is there.
+        /// The participant that asked for it, if any.
         #[n(1)]
         by: Option<CallId>,
-        /// Whether it is locked.
         #[n(2)]
         on: bool,
     },
-    /// Somebody has typed a wrong PIN.
+    /// Counts a wrong PIN towards the lockout.
     #[n(4)]
     WrongPin {
-        /// He is none of the tenant's extensions.
+        /// The caller is not one of the tenant's extensions.
         #[n(1)]
         is_outside: bool,
     },

@@ -1,4 +1,4 @@
-//! Rooms: people meet in them by telephone.
+//! The conference room resource: PINs, moderators, dial-out and paging.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -10,72 +10,79 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 use crate::tenants::Guesses;
 
-/// A room for conferences. Whoever dials a number that leads there, or is led there by a callflow, hears all others who are in it.
+/// A conference room. Callers join by dialling a number that routes to the room, or through the `room` step of a call
+/// flow.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Room {
-    /// Its name.
+    /// Name. Identifies the room in the tenant; numbers and call flows refer to it by this name. 1 to 63 letters,
+    /// digits, `.`, `_` and `-`. Example: `"board"`.
     #[n(1)]
     pub name: String,
-    /// Whoever comes in types these digits first; left out, nobody does.
+    /// Participant PIN. 4 to 12 digits that a caller must enter to join. If empty, callers join without a PIN.
+    /// Example: `"4711"`.
     #[n(2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub pin: String,
-    /// Whoever types these instead leads the conference.
+    /// Moderator PIN. 4 to 12 digits that make a caller a moderator. Requires `pin`, and neither PIN may start with the
+    /// other. Example: `"908172"`.
     #[n(3)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub moderator_pin: String,
-    /// Extensions that lead it, without a PIN.
+    /// Moderators. Extensions that join as moderators and need no PIN. Example: `["101"]`.
     #[n(4)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub moderators: Vec<String>,
-    /// So many people may be in it.
+    /// Maximum participants. How many participants the conference admits, from 2 to 500. Example: `20`.
     #[n(5)]
     pub members: u32,
-    /// Whether a chime says that somebody comes or goes.
+    /// Join and leave tones. Plays a tone when a participant joins or leaves.
     #[n(6)]
     pub chimes: bool,
-    /// Whether who comes in says his name first, and all hear it.
+    /// Announce names. Each caller records a name before joining, and the conference hears it.
     #[n(7)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub names: bool,
-    /// Whether what is said there is recorded.
+    /// Record conference. Records every conference in this room. Requires the tenant's `recording` quota.
     #[n(8)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub record: bool,
-    /// Who is called when the first one comes in.
+    /// Dial-out list. Up to 100 extensions or PSTN numbers that Tandem calls when the first participant joins. PSTN
+    /// numbers are called only if that participant is an extension, which pays for them. Emergency numbers are not
+    /// allowed. Example: `["102","+442079460123"]`.
     #[n(9)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<String>,
-    /// Whether their phones answer by themselves, and all hear the first one alone, until he leaves.
+    /// Paging group. The phones in `calls` answer automatically and hear only the first participant, until that
+    /// participant hangs up.
     #[n(10)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub pages: bool,
-    /// Wrong PINs that the tenant's extensions have typed.
+    /// Wrong PINs from the tenant's extensions.
     #[n(11, since = 2)]
     #[serde(skip)]
     pub guesses_inside: Guesses,
-    /// Those of callers from outside. They count apart, so that a stranger locks no colleague out.
+    /// Wrong PINs from external callers. They count separately, so that an outsider cannot lock out the extensions.
     #[n(12, since = 2)]
     #[serde(skip)]
     pub guesses_outside: Guesses,
 }
 
-/// Wrong PINs after which a room takes none, until they are forgotten.
+/// Wrong PINs after which a room accepts no PIN, until the count expires.
 const GUESSES_MAX: u32 = 20;
 
 impl Room {
-    /// Whether too many wrong PINs have come from this side of late.
+    /// Whether PIN entry is locked out for external (`is_outside`) or internal callers.
     pub fn refuses_pins(&self, is_outside: bool, now: ClusterTime) -> bool {
         let guesses = if is_outside { self.guesses_outside } else { self.guesses_inside };
         guesses.at(now) >= GUESSES_MAX
     }
 }
 
-/// The most people that a room can have: they are all at one node.
+/// Maximum participants of a conference, all of which are mixed on one node.
 const MEMBERS_MAX: u32 = 500;
 
-/// The most people that one room calls.
+/// Maximum length of the dial-out list.
 const CALLED_MAX: usize = 100;
 
 impl Default for Room {
@@ -102,11 +109,11 @@ impl Resource for Room {
     const KEY: &'static str = "name";
     const HAS_CALLS: bool = true;
     const LIVE: &'static [Live] = &[
-        Live { name: "present", what: "who is in it, the first one first", value: present },
-        Live { name: "locked", what: "whether a moderator lets nobody else in", value: locked },
+        Live { name: "present", what: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` and `muted`. Example: `[]`.", value: present },
+        Live { name: "locked", what: "Locked. Whether a moderator has locked the conference against new participants.", value: locked },
         Live {
             name: "pins_refused",
-            what: "from where too many wrong PINs came: inside, outside",
+            what: "PIN lockout. Callers locked out by wrong PINs: `inside` (extensions), `outside` (PSTN). Example: `[\"outside\"]`.",
             value: pins_refused,
         },
     ];
@@ -151,7 +158,7 @@ impl Resource for Room {
         }
     }
 
-    /// Another PIN opens the door again.
+    /// Keeps the PIN failure counts, unless a PIN changes: a new PIN clears the lockout.
     fn keeps(&mut self, former: &Room) {
         if (&self.pin, &self.moderator_pin) == (&former.pin, &former.moderator_pin) {
             (self.guesses_inside, self.guesses_outside) = (former.guesses_inside, former.guesses_outside);

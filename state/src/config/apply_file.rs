@@ -1,6 +1,6 @@
-//! The apply file: the configuration as an operator writes it, and as `export` gives it back.
+//! The apply file: the configuration as an operator writes it for `tandem apply`, and as `tandem export` prints it.
 //!
-//! What its lists mean when they leave something out is said by [`super::diff`].
+//! [`super::diff`] defines what happens to resources that a list omits.
 
 use std::fmt;
 
@@ -15,16 +15,17 @@ use crate::tables::State;
 
 macro_rules! file {
     ($($number:tt $list:ident $type:ident,)*) => {
-        /// The replicated configuration, or a part of it.
+        /// An apply file: the whole replicated configuration, or a part of it.
         #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
         #[serde(default, deny_unknown_fields)]
         #[schema(as = ConfigFile)]
         pub struct WantedConfig {
-            /// Tenants; others are left alone, unless pruned.
+            /// Tenants. The tenants to create or change, with their resources. Tenants that are not listed stay, unless
+            /// pruned.
             #[serde(skip_serializing_if = "Option::is_none")]
             pub tenants: Option<Vec<WantedTenant>>,
             $(
-                #[doc = concat!("The provider's ", stringify!($list), "; others are left alone, unless pruned.")]
+                #[doc = concat!("List of ", stringify!($list), ". Provider resources; unlisted ones stay, unless pruned.")]
                 #[serde(skip_serializing_if = "Option::is_none")]
                 #[schema(value_type = Option<Vec<$type>>)]
                 pub $list: Option<Vec<Given<$type>>>,
@@ -32,8 +33,10 @@ macro_rules! file {
         }
 
         impl State {
-            /// The configuration as a file, with digests for passwords. Applied to an empty cluster, it makes the same again, but that
-            /// secrets which can be used as they stand are drawn anew there, unless this file has them.
+            /// Exports the configuration as an apply file, with digests in place of passwords.
+            ///
+            /// Applying it to an empty cluster recreates the configuration. Secrets that are usable in plain text are
+            /// included only `with_secrets`; otherwise that cluster generates new ones.
             pub fn export_config(&self, with_secrets: bool) -> WantedConfig {
                 let tenants = self.tenants.by_name.values().filter_map(|id| Some((*id, self.tenant(*id)?)));
                 let tenants =
@@ -51,16 +54,16 @@ crate::for_each_of_provider!(file);
 
 macro_rules! tenant_of_the_file {
     ($($number:tt $list:ident $type:ident,)*) => {
-        /// A tenant with what belongs to it. A list names some; the others stay, unless pruned.
+        /// A tenant and its resources in an apply file. Resources that a list omits stay, unless pruned.
         #[derive(Debug, Clone, Default, PartialEq, Serialize, ToSchema)]
         #[schema(as = TenantFile)]
         pub struct WantedTenant {
-            /// Its own fields.
+            /// Tenant settings. The tenant's own fields, written next to its resource lists.
             #[serde(flatten)]
             #[schema(value_type = Tenant)]
             pub own: Given<Tenant>,
             $(
-                #[doc = concat!("Its ", stringify!($list), ".")]
+                #[doc = concat!("List of ", stringify!($list), ". Tenant resources; unlisted ones stay, unless pruned.")]
                 #[serde(skip_serializing_if = "Option::is_none")]
                 #[schema(value_type = Option<Vec<$type>>)]
                 pub $list: Option<Vec<Given<$type>>>,
@@ -68,7 +71,7 @@ macro_rules! tenant_of_the_file {
         }
 
         impl WantedTenant {
-            /// A tenant as it is, with all it has.
+            /// Exports a tenant with all its resources.
             fn export(state: &State, id: TenantId, tenant: &Tenant, with_secrets: bool) -> WantedTenant {
                 WantedTenant {
                     own: Given::all(&with_present_balance(state, id, tenant)),
@@ -76,12 +79,12 @@ macro_rules! tenant_of_the_file {
                 }
             }
 
-            /// Reads the value of a list or of one of its own fields.
+            /// Deserialises the value of one key: a resource list or one of the tenant's own fields.
             fn read<'de, A: MapAccess<'de>>(&mut self, name: String, from: &mut A) -> Result<(), A::Error> {
                 match name.as_str() {
                     $(
                         stringify!($list) => match self.$list.replace(from.next_value()?) {
-                            Some(_) => Err(A::Error::custom(format!("{name} is there twice"))),
+                            Some(_) => Err(A::Error::custom(format!("{name} is given twice"))),
                             None => Ok(()),
                         },
                     )*
@@ -106,7 +109,7 @@ impl<'de> Visitor<'de> for Fields {
     type Value = WantedTenant;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a tenant's fields and lists")
+        f.write_str("a tenant's fields and resource lists")
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WantedTenant, A::Error> {
@@ -118,7 +121,8 @@ impl<'de> Visitor<'de> for Fields {
     }
 }
 
-/// A cluster that is made from the file must not give spent money back.
+/// Exports the current balance as the opening balance, so that a cluster built from the file does not refund what was
+/// spent.
 fn with_present_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant {
     let mut tenant = tenant.clone();
     if let Some((terms, account)) = tenant.account.as_mut().zip(state.billing.accounts.get(&id)) {

@@ -1,4 +1,4 @@
-//! The provider's configuration: all changes of one command or none, and only real changes are reported.
+//! Applies configuration changes. The changes of one command are atomic, and only effective changes are reported.
 
 use crate::apply::{Effect, Step};
 use crate::bounds::{CHANGES_MAX, invalid, shown};
@@ -10,17 +10,18 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::{BindingKey, BindingRow, UnbindReason};
 use crate::tables::State;
 
-/// A real change: whose listeners hear of it, the verb for the audit, and what by name. `None` when everything was so already.
+/// An effective change: the tenant to notify, the verb for the audit log, and the resource's name. `None` for a no-op.
 type Change = Option<(TenantId, &'static str, String)>;
 
-/// Whose listeners hear of a change: a token is no news for its tenant.
+/// The owner whose event subscribers are notified of a change. A tenant is not notified of changes to tokens.
 fn told<T: Resource>(owner: TenantId) -> TenantId {
     if T::IS_OF_PROVIDER { TenantId::PROVIDER } else { owner }
 }
 
-/// A refusal names so many of those that refer to what should go.
+/// How many referring resources a refused removal names.
 const REFERRING_SHOWN: usize = 5;
-/// Since these rules whoever refers to what is missing is named: answers are in the log's state, and the same at all nodes.
+/// The state machine version from which the refusal of a dangling reference names the referring resource. Outcomes are
+/// replicated state, so their text must be the same on all nodes.
 const NAMED_SINCE: u16 = 2;
 
 macro_rules! by_kind {
@@ -76,7 +77,7 @@ impl State {
         outcome
     }
 
-    /// What [`Command::Configure`](crate::Command::Configure) with all these changes would say, however many they are.
+    /// Dry run of [`Command::Configure`](crate::Command::Configure), without its limit on the number of changes.
     pub fn check_changes<'a>(&self, changes: impl Iterator<Item = &'a ConfigChange>) -> Result<(), Refusal> {
         let origin = Origin { node: NodeId(0), incarnation: Incarnation(0), seq: 0, low_water: 0 };
         let (principal, position, now) = (&Principal::Node(origin.node), self.position, self.time);
@@ -115,7 +116,7 @@ impl State {
         }
     }
 
-    /// Under which id a tenant's things stand, or the provider's.
+    /// Resolves a tenant's name to its ID. An empty name is the provider.
     fn owner(&self, tenant: &str) -> Result<TenantId, Refusal> {
         let known =
             if tenant.is_empty() { Some(&TenantId::PROVIDER) } else { self.tenants.by_name.get(tenant) };
@@ -234,7 +235,7 @@ impl State {
         Ok(Some((told::<T>(id), "remove", name)))
     }
 
-    /// Removes what refers to this, of these kinds.
+    /// Removes the resources that refer to `of` and whose kind passes the filter.
     fn remove_along(
         &mut self,
         step: &mut Step<'_>,
@@ -249,7 +250,7 @@ impl State {
             .try_for_each(|Reference { kind, key }| self.remove_any(step, tenant, kind, &key).map(drop))
     }
 
-    /// With all it has.
+    /// Removes a tenant with all its resources.
     fn remove_tenant(&mut self, step: &mut Step<'_>, name: &str) -> Result<Change, Refusal> {
         let id = self.tenants.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(shown(name)))?;
         if self.tenants.usage.get(&id).is_some_and(|usage| usage.calls > 0) {
@@ -283,7 +284,7 @@ impl State {
             .map_or_else(|| "the provider".to_owned(), |tenant| format!("tenant {}", tenant.name))
     }
 
-    /// Removes the bindings of a tenant, or of one of its extensions.
+    /// Removes the registrations of a tenant, or of one of its extensions.
     fn drop_bindings(&mut self, step: &mut Step<'_>, tenant: TenantId, number: Option<&str>) {
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
         let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);

@@ -1,4 +1,4 @@
-//! Who this switch is to somebody else's server.
+//! Credentials with which Tandem authenticates to a carrier, a mail relay or a calendar server.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -7,19 +7,21 @@ use utoipa::ToSchema;
 use super::Unfit;
 use crate::tenants::device::Secret;
 
-/// By which this switch proves itself at a server.
+/// Credentials with which Tandem authenticates to a remote server: a carrier, a mail relay or a calendar server.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Login {
-    /// User name.
+    /// User name. 1 to 128 bytes, without double quotes, backslashes or line breaks. Example: `"provider"`.
     #[n(1)]
     pub username: String,
-    /// Password; left out, it stays.
+    /// Password. 1 to 128 bytes, without double quotes, backslashes or line breaks. If omitted, the stored password
+    /// stays, provided that the user name is unchanged (and, for a mail relay or calendar, the server).
     #[n(2)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password: Secret,
-    /// It registers at the carrier, which then sends calls to where it is.
+    /// Register with carrier. For trunks only: Tandem sends REGISTER to the carrier, which delivers inbound calls to
+    /// the registered contact.
     #[n(3, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub register: bool,
@@ -39,7 +41,7 @@ impl Login {
     }
 }
 
-/// The same user keeps the password that is left out.
+/// Keeps the stored password if the update omits it and the user name is unchanged.
 pub(crate) fn complete(now: &mut Option<Login>, former: Option<&Login>) {
     if let (Some(now), Some(former)) = (now, former)
         && now.password.is_none()

@@ -1,7 +1,8 @@
-//! What would make the configuration as a file wants it: changes for `Configure`, and a line for people each.
+//! Compares an apply file with the current configuration, and plans the changes for `Configure`, each with a line for
+//! the operator.
 //!
-//! What is not in the file stays, unless pruned: then a list that is given is complete, and one that is left out is
-//! untouched.
+//! Resources that the file omits stay. With pruning, each list in the file is complete, and a list that the file omits
+//! is still left untouched.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,28 +17,28 @@ use crate::config::named;
 use crate::ids::TenantId;
 use crate::tables::State;
 
-/// What a file would change.
+/// The changes that applying a file would make.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Difference {
-    /// In an order in which `apply` takes them.
+    /// In an order that `apply` accepts.
     pub changes: Vec<ConfigChange>,
-    /// One for each change, removals first: `- number acme/+44`, `+ tenant acme`, `~ extension acme/101 name`.
+    /// One line for each change, removals first: `- number acme/+44`, `+ tenant acme`, `~ extension acme/101 name`.
     pub lines: Vec<String>,
-    /// What would be removed while it has calls up, such as `extension acme/101`.
+    /// Resources that would be removed while they have active calls, such as `extension acme/101`.
     pub busy: Vec<String>,
 }
 
-/// Why a file can't be applied. Whether its values are acceptable is said by [`State::check_changes`] too.
+/// Why a file cannot be applied. [`State::check_changes`] validates the values further.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{what}: {why}")]
 pub struct PlanError {
-    /// Such as `tenants.acme.extensions.101`.
+    /// The path in the file, such as `tenants.acme.extensions.101`.
     pub what: String,
-    /// Such as `is there twice`.
+    /// The problem, such as `is listed twice`.
     pub why: String,
 }
 
-/// Compares a file with the state. With `prune`, what a given list leaves out is removed.
+/// Compares a file with the state. With `prune`, removes the resources that a list in the file omits.
 pub fn plan(
     wanted: &WantedConfig,
     state: &State,
@@ -53,8 +54,8 @@ pub fn plan(
     Ok(draft.into_plan())
 }
 
-/// In which order changes have to be applied: what frees a number or domain comes before what takes it, what is referred to
-/// before what refers to it, and goes after it.
+/// The order in which changes must be applied. A DID or domain is freed before it is claimed again. A referenced
+/// resource is created before the resources that refer to it, and removed after them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
     Free(Reverse<Kind>),
@@ -68,7 +69,7 @@ struct Draft<'a> {
     state: &'a State,
     prune: bool,
     edge: &'a dyn Edge,
-    /// Each change with its line.
+    /// Each change with its line of output.
     steps: BTreeMap<Stage, Vec<(ConfigChange, String)>>,
     busy: Vec<String>,
 }
@@ -85,7 +86,7 @@ macro_rules! each {
                 Ok(())
             }
 
-            /// What goes with a tenant: ` (2 extensions, 1 number)`.
+            /// Summarises the resources that are removed with a tenant: ` (2 extensions, 1 number)`.
             fn contents(&self, id: TenantId) -> String {
                 let said = |count: usize, one: &str, list: &str| match count {
                     0 => None,
@@ -121,9 +122,9 @@ macro_rules! each_of_provider {
 
 crate::for_each_of_provider!(each_of_provider);
 
-/// The tenant to which things of the file belong; the provider has no name.
+/// The owner of the resources being planned: a tenant, or the provider, whose name is empty.
 struct Of<'a> {
-    /// `None`: a new one.
+    /// `None` for a new tenant.
     id: Option<TenantId>,
     name: &'a str,
     domain: &'a str,
@@ -147,11 +148,11 @@ impl Draft<'_> {
             let void = self.void_passwords(id, wanted);
             let line = self.steps.get_mut(&Stage::Put(Kind::Tenant)).and_then(|steps| steps.last_mut());
             if let Some((_, line)) = line.filter(|_| void > 0) {
-                line.push_str(&format!("; {void} extensions need new passwords"));
+                line.push_str(&format!("; extensions that need a new password: {void}"));
             }
             for device in self.state.devices_for(id, &tenant.domain, self.edge) {
                 let line = format!(
-                    "~ {} (its password is for the new domain)",
+                    "~ {} (new SIP password for the new domain)",
                     named::<Device>(&name, device.key())
                 );
                 let change = ConfigChange::put(name.as_str(), device);
@@ -161,7 +162,8 @@ impl Draft<'_> {
         self.belongings(&Of { domain: &tenant.domain, ..of }, wanted)
     }
 
-    /// How many extensions can't register under a new domain: their digests are for the old one, and the file has no password.
+    /// Counts the extensions that cannot register after a domain change: their digests are for the old realm, and the
+    /// file gives no password.
     fn void_passwords(&self, id: TenantId, wanted: &WantedTenant) -> usize {
         let given =
             wanted.extensions.iter().flatten().filter(|extension| extension.text("password").is_some());
@@ -178,7 +180,7 @@ impl Draft<'_> {
         }
     }
 
-    /// One list of a tenant, or of the provider.
+    /// Plans one resource list of a tenant or of the provider.
     fn list<T: Listed>(&mut self, of: &Of<'_>, list: &str, wanted: &[Given<T>]) -> Result<(), PlanError> {
         let path = if of.name.is_empty() { list.to_owned() } else { format!("tenants.{}.{list}", of.name) };
         let kept = once(&path, wanted.iter().map(Given::key))?;
@@ -193,7 +195,7 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Makes or changes one, if it is not so already; gives it as it will be.
+    /// Plans to create or update a resource, unless it already matches. Returns the resource as it will be.
     fn put<T: Listed>(
         &mut self,
         of: &Of<'_>,
@@ -218,7 +220,7 @@ impl Draft<'_> {
         Ok(now)
     }
 
-    /// Removes what the file leaves out, if that is asked for.
+    /// Plans to remove a resource that the file omits, if pruning is on.
     fn remove<T: Listed>(&mut self, tenant: &str, one: &T, busy: bool, contents: &str) {
         if !self.prune {
             return;
@@ -236,38 +238,38 @@ impl Draft<'_> {
     }
 }
 
-/// Whether a call is up from or to this extension or number.
+/// Whether this extension or number has an active call, in either direction.
 fn has_calls(state: &State, tenant: TenantId, number: &str) -> bool {
     let tried = |call: &Call| call.attempts.values().any(|attempt| attempt.to.number == number);
     let mut calls = state.calls.active.values().filter(|call| call.tenant == tenant);
     calls.any(|call| call.from.number == number || call.to.number == number || tried(call))
 }
 
-/// The fields in which two differ.
+/// Lists the fields in which two versions of a resource differ.
 fn changed<T: Serialize>(former: &T, now: &T) -> String {
     let [former, now] = [former, now].map(|one| serde_json::to_value(one).unwrap_or_default());
     let fields =
         [&former, &now].into_iter().filter_map(serde_json::Value::as_object).flat_map(|one| one.keys());
     let fields: BTreeSet<&str> =
         fields.filter(|field| former.get(field) != now.get(field)).map(String::as_str).collect();
-    // A field is replaced whole, which can take a limit away unnoticed.
+    // A field is replaced whole, which could drop a limit unnoticed, so name the keys that disappear.
     let told = |field: &str| {
         let parts =
             former.get(field).and_then(serde_json::Value::as_object).into_iter().flat_map(|one| one.keys());
         let is_gone =
             |part: &&str| now.get(field).is_some_and(|now| now.is_object() && now.get(part).is_none());
         let gone: Vec<&str> = parts.map(String::as_str).filter(is_gone).collect();
-        if gone.is_empty() { field.to_owned() } else { format!("{field} (now without {})", gone.join(", ")) }
+        if gone.is_empty() { field.to_owned() } else { format!("{field} (removes {})", gone.join(", ")) }
     };
     fields.into_iter().map(told).collect::<Vec<String>>().join(", ")
 }
 
-/// The names, none of which may be there twice.
+/// Collects the names, and fails on a duplicate.
 fn once(list: &str, names: impl Iterator<Item = String>) -> Result<BTreeSet<String>, PlanError> {
     let mut seen = BTreeSet::new();
     for name in names {
         if seen.contains(&name) {
-            return Err(PlanError { what: format!("{list}.{name}"), why: "is there twice".to_owned() });
+            return Err(PlanError { what: format!("{list}.{name}"), why: "is listed twice".to_owned() });
         }
         seen.insert(name);
     }

@@ -11,25 +11,25 @@ use crate::tables::State;
 /// The derived indexes of the configuration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConfigIndex {
-    /// Derived: what only one resource of a kind may have, with its tenant and key.
+    /// Derived: the owner and key of the resource that holds each cluster-wide unique value, by resource type.
     pub claims: OrdMap<(Kind, String), (TenantId, String)>,
-    /// Derived: which resource of a tenant is referred to, and by which.
+    /// Derived: the references between resources, as (owner, target, referrer).
     pub references: OrdMap<(TenantId, Reference, Reference), ()>,
 }
 
 impl State {
-    /// A resource of a tenant.
+    /// Looks up a tenant's resource by its key.
     pub fn find<T: Listed>(&self, tenant: TenantId, key: &str) -> Option<&T> {
         T::rows(&self.config).get(&(tenant, key.to_owned())).map(|one| &**one)
     }
 
-    /// The resources of a tenant, in the order of their keys.
+    /// A tenant's resources of one type, in key order.
     pub fn all_of<T: Listed>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
         let rows = T::rows(&self.config).range((tenant, String::new())..);
         rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
     }
 
-    /// The files that something here needs: the nodes keep these.
+    /// The hashes of all files that resources refer to. The nodes must keep these files.
     pub fn files(&self) -> impl Iterator<Item = FileHash> {
         let objects = self.config.objects.values().map(|object| object.hash);
         let messages = self.config.messages.values().map(|message| message.sound);
@@ -40,7 +40,7 @@ impl State {
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
     }
 
-    /// Which resources of a tenant refer to this one.
+    /// The tenant's resources that refer to `to`.
     pub fn referring_to<'a>(
         &'a self,
         tenant: TenantId,
@@ -52,7 +52,7 @@ impl State {
         rows.take_while(move |(of, other, _)| *of == tenant && *other == to).map(|(_, _, by)| by)
     }
 
-    /// Gives its former self.
+    /// Stores and indexes a resource. Returns the version that it replaces.
     pub(crate) fn put_resource<T: Listed>(&mut self, tenant: TenantId, now: T) -> Option<Arc<T>> {
         let former = self.take_resource::<T>(tenant, now.key());
         if T::IS_TENANT {

@@ -1,8 +1,8 @@
-//! The nouns of the configuration.
+//! The resource types of the configuration, and the [`Resource`] trait that defines their behaviour.
 //!
-//! One more of them is a type in a file of this folder and a row in [`for_each_belonging`] or [`for_each_of_provider`]. The type is what is stored, what
-//! the apply file reads, and what the API takes, gives and describes. Its table, its part of the snapshot, its changes, the
-//! comparison with a file, the checks of who refers to whom, its rights and its paths in the API follow from that.
+//! To add a resource type, define the type and add a row to [`for_each_tenant_resource`] or [`for_each_of_provider`].
+//! The same type is stored, read from the apply file, and accepted, returned and described by the API. Its table,
+//! snapshot section, change handling, diff, reference checks, access rights and API routes are generated from the row.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -49,8 +49,9 @@ pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{User, UserRole, is_password_hash};
 pub use crate::trunks::trunk::{Expected, Network, Proxy, Shows, Trunk};
 
-/// Calls a macro with a row for each noun of a tenant: its number, which is never used again; its list, as the apply file
-/// and the API's paths name it; its type. What others refer to stands before them.
+/// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
+/// the name of its list in the apply file and in API paths; and the Rust type. A type comes before the types that refer
+/// to it.
 #[macro_export]
 macro_rules! for_each_belonging {
     ($then:ident) => {
@@ -70,7 +71,7 @@ macro_rules! for_each_belonging {
     };
 }
 
-/// The same for the nouns of the provider, which stand beside the tenants. Users are there and in tenants.
+/// Like [`for_each_tenant_resource`], for the provider's top-level resource types. Users appear in both lists.
 #[macro_export]
 macro_rules! for_each_of_provider {
     ($then:ident) => {
@@ -91,7 +92,7 @@ macro_rules! for_each_of_provider {
     };
 }
 
-/// All of them, with tenants themselves, and with those that are in no file.
+/// Calls a macro with all resource types, including tenants and the types that no apply file contains.
 #[macro_export]
 macro_rules! for_each_resource {
     ($then:ident) => {
@@ -99,161 +100,161 @@ macro_rules! for_each_resource {
     };
 }
 
-/// What a noun says of itself.
+/// The metadata, validation and hooks of a resource type.
 pub trait Resource:
     Clone + Debug + Default + PartialEq + Record + Serialize + DeserializeOwned + ToSchema + Send + Sync + 'static
 {
-    /// What one is called in messages, such as `extension`.
+    /// The type's name in messages, such as `extension`.
     const NOUN: &'static str;
-    /// The field by which one is known in its tenant.
+    /// The field that identifies a resource within its tenant.
     const KEY: &'static str;
-    /// Fields that are taken and never shown.
+    /// Write-only fields.
     const SECRETS: &'static [&'static str] = &[];
-    /// Fields that users see of their own extension alone.
+    /// Fields that a user can see only on the user's own extension.
     const PRIVATE: &'static [&'static str] = &[];
-    /// What it uses now, shown beside it.
+    /// Read-only numeric fields that the API adds, such as current usage.
     const FIGURES: &'static [Figure] = &[];
-    /// What is known of one now, shown when it alone is asked for.
+    /// Read-only status fields that the API adds when a single resource is requested.
     const LIVE: &'static [Live] = &[];
-    /// Calls come from it and go to it, under its key.
+    /// Whether calls can have the resource's key as their caller or callee.
     const HAS_CALLS: bool = false;
-    /// Others belong to it.
+    /// Whether this is the tenant type, which owns other resources.
     const IS_TENANT: bool = false;
-    /// One can be the provider's own.
+    /// Whether the provider can own a resource of this type.
     const IS_OF_PROVIDER: bool = false;
-    /// One can be a tenant's.
+    /// Whether a tenant can own a resource of this type.
     const IS_OF_TENANTS: bool = !Self::IS_TENANT && !Self::IS_OF_PROVIDER;
-    /// Tenants refer to the provider's.
+    /// Whether the provider owns these resources and tenants refer to them.
     const SERVES_TENANTS: bool = false;
-    /// It is never changed, only removed.
+    /// Whether a resource can only be created and removed, never changed.
     const IS_FINAL: bool = false;
-    /// It is removed with what it refers to, and does not stand in the way of that.
+    /// Whether a resource is removed with the one it refers to (cascading delete), instead of blocking that removal.
     const GOES_ALONG: bool = false;
-    /// How many there may be in the cluster.
+    /// The maximum number of these resources in the cluster.
     const MAX: usize = usize::MAX;
-    /// What [`Resource::claim`] gives.
+    /// The name, in messages, of the value that [`Resource::claim`] returns.
     const CLAIM: &'static str = Self::NOUN;
 
-    /// By which it is known in its tenant.
+    /// The value of the [`Resource::KEY`] field.
     fn key(&self) -> &str;
 
-    /// A key that somebody wrote, as it is stored.
+    /// Converts a key from a client to its stored form.
     fn plain_key(written: &str) -> String {
         written.to_owned()
     }
 
-    /// The operator makes and removes the one of this key; its tenant may only change it.
+    /// Whether only an operator can create or remove the resource with this key. Its tenant can only change it.
     fn is_granted(_key: &str) -> bool {
         false
     }
 
-    /// Whether only the operator may make this of what there was.
+    /// Whether only an operator may make this change to the stored version.
     fn is_for_operator(&self, _former: Option<&Self>) -> bool {
         false
     }
 
-    /// Whether its values are acceptable.
+    /// Validates the resource's own fields.
     fn check(&self) -> Result<(), Unfit>;
 
-    /// Whether it can be the provider's, or a tenant's.
+    /// Validates that the provider, or a tenant, can own this resource.
     fn check_owner(&self, _is_provider: bool) -> Result<(), Unfit> {
         Ok(())
     }
 
-    /// Makes of what was given what is stored: secrets are sealed, and those that it leaves unsaid are as before or drawn.
+    /// Converts submitted values to their stored form. Passwords are hashed, and omitted secrets are kept or generated.
     fn complete(&mut self, _former: Option<&Self>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
         Ok(())
     }
 
-    /// What the log alone knows of it goes on, whatever was asked.
+    /// Copies from the stored version the fields that only the state machine maintains, whatever was submitted.
     fn keeps(&mut self, _former: &Self) {}
 
-    /// Takes away secrets that can be used as they stand; what is a digest may stay.
+    /// Removes secrets that are usable in plain text. Digests may stay.
     fn conceal(&mut self) {}
 
-    /// What only one of its kind may have, in all tenants together.
+    /// A value that must be unique among the resources of this type across all tenants, such as a DID.
     fn claim(&self) -> Option<&str> {
         None
     }
 
-    /// SHA-256 of a secret: whoever shows that is known by it.
+    /// The SHA-256 of a bearer secret by which the resource is looked up.
     fn secret_hash(&self) -> Option<[u8; 32]> {
         None
     }
 
-    /// What tenants may have to pay for: it can be in their plans.
+    /// The features that the resource uses and that a plan can make paid.
     fn features(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
-    /// What has to be there as long as this is.
+    /// The resources that must exist for as long as this one does.
     fn refers_to(&self) -> Vec<Reference> {
         Vec::new()
     }
 
-    /// Whether it fits to what it refers to, which is there, and to who refers to it.
+    /// Validates the resource against the resources that it refers to, which exist, and those that refer to it.
     fn goes_with(&self, _state: &State, _tenant: TenantId) -> Result<(), Unfit> {
         Ok(())
     }
 
-    /// What can't be there beside it, for one could not tell whom a caller means.
+    /// A resource that must not coexist with this one, because a dialled number would be ambiguous.
     fn excludes(&self) -> Option<Reference> {
         None
     }
 
-    /// It says something of one that is there, and makes none.
+    /// Whether this value may only update an existing resource, and never create one.
     fn is_remark(&self) -> bool {
         false
     }
 
-    /// The queue that it belongs to: some supervisors see those of a few alone.
+    /// The queue that the resource belongs to, for supervisors who are restricted to certain queues.
     fn queue(&self) -> Option<&str> {
         None
     }
 
-    /// Whether it is about this extension, so that its user sees it.
+    /// Whether the resource concerns this extension, so that the extension's user may see it.
     fn is_of(&self, _extension: &str) -> bool {
         true
     }
 
-    /// Whether this change of it ends the sessions of who is logged in by it.
+    /// Whether this update ends the login sessions that depend on the resource.
     fn ends_sessions(&self, _now: &Self) -> bool {
         false
     }
 
-    /// Whether this change of it ends the registrations under its key, or of the whole tenant; `None`: it is removed.
+    /// Whether this update, or a removal (`None`), drops the registrations of the extension or of the whole tenant.
     fn ends_registrations(&self, _now: Option<&Self>) -> bool {
         false
     }
 }
 
-/// What is done where a configuration comes in: the state draws nothing, and knows no MD5 and no time zones.
+/// Services for preparing a resource before it is proposed. The state machine itself has no randomness, no MD5 and no
+/// time zone database.
 pub trait Edge {
     /// The HA1 digests of a password.
     fn digests(&self, user: &str, domain: &str, password: &str) -> Digests;
 
-    /// Another secret that follows from this one, and does not tell it.
+    /// Derives another secret from this one with a one-way function.
     fn derived(&self, secret: &str) -> String;
 
-    /// The time of day.
+    /// The current wall-clock time.
     fn now(&self) -> ClusterTime;
 
-    /// A new secret; empty when the system has no randomness, which no resource accepts.
+    /// Generates a random secret. It is empty if the system has no randomness, and no resource accepts an empty one.
     fn draw(&self) -> String;
 
-    /// The hash of a password: this one, if it was made of the same.
+    /// Hashes a password. Returns `known` unchanged if that is already a hash of the same password.
     fn hashed(&self, password: &str, known: &str) -> String;
 
-    /// Whether readers can show times in this zone.
+    /// Whether this is a known IANA time zone.
     fn knows_zone(&self, name: &str) -> bool;
 }
 
-/// A value that is not acceptable.
+/// A validation error for one field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unfit {
-    /// Of which field.
     pub field: &'static str,
-    /// Such as `is not 1 to 15 digits`.
+    /// The problem, such as `is not 1 to 15 digits`.
     pub why: String,
 }
 
@@ -263,23 +264,23 @@ impl Unfit {
     }
 }
 
-/// Whether something can be called so.
+/// Validates a resource name.
 pub(crate) fn check_name(field: &'static str, name: &str) -> Result<(), Unfit> {
     let fits = |b: u8| b.is_ascii_alphanumeric() || b"._-".contains(&b);
-    // `.` and `..` mean something else in a path.
+    // `.` and `..` are special in URL paths.
     if (1..=NAME_MAX).contains(&name.len()) && name.bytes().all(fits) && name.bytes().any(|b| b != b'.') {
         return Ok(());
     }
     Err(Unfit::new(field, format!("is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'")))
 }
 
-/// Whether somebody can be called by it: digits, with a `+` before them or not.
+/// Whether `text` is a dialable number: 1 to 20 digits with an optional leading `+`.
 pub(crate) fn is_number(text: &str) -> bool {
     let digits = text.strip_prefix('+').unwrap_or(text);
     (1..=20).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit())
 }
 
-/// Whether an e-mail can go there. Its server knows better, and is asked.
+/// Checks the basic syntax of an e-mail address. The mail server has the last word.
 pub(crate) fn check_email(field: &'static str, address: &str) -> Result<(), Unfit> {
     let is_plain = |text: &str| {
         !text.is_empty() && text.bytes().all(|b| b.is_ascii_graphic() && !b"<>,;:\"()".contains(&b))
@@ -291,54 +292,48 @@ pub(crate) fn check_email(field: &'static str, address: &str) -> Result<(), Unfi
     Err(Unfit::new(field, format!("{:?} is no e-mail address", shown(address))))
 }
 
-/// A number that is shown beside a resource.
+/// A read-only numeric field that the API adds to a resource.
 #[derive(Debug, Clone, Copy)]
 pub struct Figure {
-    /// The field's name.
     pub name: &'static str,
-    /// What it counts.
+    /// The field's description in the API reference.
     pub what: &'static str,
-    /// Counts it, for a tenant and a key.
+    /// Computes the value, given the tenant and the resource's key.
     pub count: fn(&State, TenantId, &str) -> u32,
 }
 
-/// What is shown of a resource as it is now: beside its fields, or in place of one.
+/// A read-only status field that the API adds to a resource, or shows in place of a stored field.
 #[derive(Debug, Clone, Copy)]
 pub struct Live {
-    /// The field's name.
     pub name: &'static str,
-    /// What stands there.
+    /// The field's description in the API reference.
     pub what: &'static str,
-    /// Finds it, for a tenant and a key.
+    /// Computes the value, given the tenant and the resource's key.
     pub value: fn(&State, TenantId, &str) -> serde_json::Value,
 }
 
-/// Names a resource of the same tenant, or one of the provider's that serves tenants.
+/// A reference to a resource of the same tenant, or to a provider resource that serves tenants.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Reference {
-    /// Which noun.
     pub kind: Kind,
-    /// Its key.
     pub key: String,
 }
 
-/// A table: by tenant and key.
+/// A resource table, keyed by tenant and resource key.
 pub type Rows<T> = OrdMap<(TenantId, String), Arc<T>>;
 
-/// What follows for each noun from its row in the list.
+/// The items that are generated for each resource type from its row in [`for_each_resource`].
 pub trait Listed: Resource + Into<AnyResource> {
-    /// Which noun.
     const KIND: Kind;
 
-    /// Its table.
+    /// The table of this type.
     fn rows(of: &Resources) -> &Rows<Self>;
-    /// Its table.
     fn rows_mut(of: &mut Resources) -> &mut Rows<Self>;
 }
 
 macro_rules! list {
     ($($number:tt $list:ident $type:ident,)*) => {
-        /// Which noun.
+        /// A resource type.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
         pub enum Kind {
             $(#[doc = concat!("A [`", stringify!($type), "`].")] #[n($number)] $type,)*
@@ -350,13 +345,14 @@ macro_rules! list {
             $(#[doc = concat!("A [`", stringify!($type), "`].")] #[n($number)] $type(#[n(1)] $type),)*
         }
 
-        /// The tables.
+        /// The tables of all resource types.
         #[derive(Debug, Clone, Default, PartialEq, Eq)]
         pub struct Resources {
             $(#[doc = concat!("Each [`", stringify!($type), "`].")] pub $list: Rows<$type>,)*
         }
 
-        /// Each list with the field that is the key in it, whether it stands beside the tenants, and whether in them.
+        /// For each resource list: its name, its key field, whether it appears at the top level, and whether it appears
+        /// in tenants.
         pub const LISTS: &[(&str, &str, bool, bool)] = &[$((
             stringify!($list),
             $type::KEY,
@@ -365,17 +361,17 @@ macro_rules! list {
         )),*];
 
         impl Kind {
-            /// The first in order.
+            /// The smallest value, for range scans.
             pub(crate) const FIRST: Kind = [$(Kind::$type),*][0];
 
-            /// What one is called in messages.
+            /// The type's name in messages.
             pub fn noun(self) -> &'static str {
                 match self {
                     $(Kind::$type => $type::NOUN,)*
                 }
             }
 
-            /// Whose one is to which something of this tenant refers.
+            /// The owner of a resource of this type to which a resource of `tenant` refers.
             pub(crate) fn owner(self, tenant: TenantId) -> TenantId {
                 let serves_tenants = match self {
                     $(Kind::$type => $type::SERVES_TENANTS,)*
@@ -383,7 +379,7 @@ macro_rules! list {
                 if serves_tenants { TenantId::PROVIDER } else { tenant }
             }
 
-            /// Whether one is removed with what it refers to.
+            /// Whether a resource of this type is removed with the one it refers to.
             pub(crate) fn goes_along(self) -> bool {
                 match self {
                     $(Kind::$type => $type::GOES_ALONG,)*
@@ -392,12 +388,11 @@ macro_rules! list {
         }
 
         impl Resources {
-            /// How many there are.
+            /// The total number of resources.
             pub fn len(&self) -> usize {
                 0 $(+ self.$list.len())*
             }
 
-            /// Whether there is none.
             pub fn is_empty(&self) -> bool {
                 self.len() == 0
             }
@@ -427,7 +422,7 @@ macro_rules! list {
 
 for_each_resource!(list);
 
-/// What an operator calls it: `tenant acme`, `token ci`, `extension acme/101`.
+/// A resource's name in messages: `tenant acme`, `token ci`, `extension acme/101`.
 pub(crate) fn named<T: Resource>(tenant: &str, key: &str) -> String {
     let (tenant, key) = (shown(tenant), shown(key));
     if T::IS_TENANT || T::IS_OF_PROVIDER {
@@ -437,7 +432,7 @@ pub(crate) fn named<T: Resource>(tenant: &str, key: &str) -> String {
     }
 }
 
-/// `+` and 1 to 15 digits.
+/// Validates an E.164 number: `+` and 1 to 15 digits.
 pub(crate) fn e164(field: &'static str, number: &str) -> Result<(), Unfit> {
     let digits = number.strip_prefix('+').unwrap_or_default();
     if (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit()) {

@@ -1,7 +1,7 @@
-//! A resource as somebody gives it: with the fields that he names.
+//! A resource as a client submits it: only the fields that the client gave, to be merged over the stored version.
 //!
-//! Each field is read as the type has it, so that an error stands where the fault is, and `0123` is a text where the type
-//! wants one.
+//! Each field is deserialised with its declared type, so that an error points at the faulty position, and `0123` stays
+//! a string where the type expects one.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -18,35 +18,35 @@ use super::Resource;
 #[derive(Debug, Clone, PartialEq)]
 pub struct Given<T> {
     fields: Map<String, Value>,
-    /// What is as if it had never been given, from now on: `null`, or what the type does not show.
+    /// Fields to reset to their default: those given as `null`, or with a value that the type does not serialise.
     cleared: BTreeSet<String>,
     of: PhantomData<T>,
 }
 
 impl<T: Resource> Given<T> {
-    /// All fields.
+    /// Submits every field of `of`.
     pub fn all(of: &T) -> Given<T> {
         let (cleared, fields): (Map<_, _>, Map<_, _>) =
             fields(of).into_iter().partition(|(_, value)| value.is_null());
         Given { fields, cleared: cleared.into_iter().map(|(name, _)| name).collect(), of: PhantomData }
     }
 
-    /// By which it is known.
+    /// The resource's normalised key.
     pub fn key(&self) -> String {
         T::plain_key(self.text(T::KEY).unwrap_or_default())
     }
 
-    /// Whether a field is given.
+    /// Whether the field was submitted, with a value or as `null`.
     pub fn has(&self, field: &str) -> bool {
         self.fields.contains_key(field) || self.cleared.contains(field)
     }
 
-    /// The text in a field.
+    /// The value of a string field.
     pub fn text(&self, field: &str) -> Option<&str> {
         self.fields.get(field).and_then(Value::as_str)
     }
 
-    /// What is given, over what was there: a field that is not given stays as it is.
+    /// Merges the submitted fields over the stored version. Omitted fields keep their values.
     pub fn over(&self, former: Option<&T>) -> Result<T, serde_json::Error> {
         let mut all = former.map(fields).unwrap_or_default();
         all.retain(|field, _| !self.cleared.contains(field));
@@ -54,14 +54,14 @@ impl<T: Resource> Given<T> {
         serde_json::from_value(Value::Object(all))
     }
 
-    /// Reads the value of a field.
+    /// Deserialises the value of one field.
     pub(super) fn read<'de, A: MapAccess<'de>>(
         &mut self,
         name: String,
         from: &mut A,
     ) -> Result<(), A::Error> {
         if self.has(&name) {
-            return Err(A::Error::custom(format!("{name} is there twice")));
+            return Err(A::Error::custom(format!("{name} is given twice")));
         }
         let alone: Option<T> = from.next_value_seed(Field { name: &name, of: PhantomData })?;
         if alone.is_none() {
@@ -85,7 +85,7 @@ impl<T> Default for Given<T> {
     }
 }
 
-/// Whether a type has this field: it may dislike `null`, but not for its name.
+/// Checks that `T` has a field of this name. Errors about the `null` used as a probe are ignored.
 fn is_known<T: Resource>(name: &str) -> Result<(), String> {
     let alone = Value::Object(Map::from_iter([(name.to_owned(), Value::Null)]));
     let why = serde_json::from_value::<T>(alone).err().map(|error| error.to_string());
@@ -130,7 +130,7 @@ impl<'de, T: Resource> Visitor<'de> for Fields<T> {
     }
 }
 
-/// Reads a value as a resource that has this field alone; `None` for `null`.
+/// Deserialises a value as a resource that has only this field. Gives `None` for `null`.
 struct Field<'a, T> {
     name: &'a str,
     of: PhantomData<T>,
@@ -179,7 +179,7 @@ impl<'de, D: Deserializer<'de>> MapAccess<'de> for Alone<'_, D> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, D::Error> {
-        let value = self.value.take().ok_or_else(|| D::Error::custom("a field without a value"))?;
+        let value = self.value.take().ok_or_else(|| D::Error::custom("a field has no value"))?;
         seed.deserialize(value)
     }
 }
@@ -211,7 +211,7 @@ mod tests {
             (now.srtp, now.codecs.len(), now.channels, &*now.proxy),
             (false, 0, None, "sips:a.example")
         );
-        // It goes from the command line to the API once more.
+        // The CLI serialises it again to send it to the API.
         let again = serde_json::to_string(&given).unwrap();
         assert_eq!(serde_json::from_str::<Given<Trunk>>(&again).unwrap(), given);
         assert!(serde_json::from_str::<Given<Trunk>>(r#"{"name":"a","nmae":null}"#).is_err());
@@ -228,7 +228,7 @@ mod tests {
         let why = |text: &str| serde_json::from_str::<Given<Extension>>(text).unwrap_err().to_string();
         assert!(why(r#"{"number": "1", "nmae": ""}"#).starts_with("unknown field `nmae`"));
         assert!(why(r#"{"name": "x"}"#).starts_with("missing field `number`"));
-        assert!(why(r#"{"number": "1", "number": "2"}"#).starts_with("number is there twice"));
+        assert!(why(r#"{"number": "1", "number": "2"}"#).starts_with("number is given twice"));
         assert!(why(r#"{"number": 1}"#).contains("expected a string"));
     }
 }

@@ -1,4 +1,4 @@
-//! Texts between extensions.
+//! Instant messages (SIP MESSAGE) between extensions, stored until they are delivered.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,27 +8,27 @@ use crate::bounds::{TEXT_BYTES_MAX, TEXTS_MAX};
 use crate::config::{Kind, Reference, Resource, Unfit, check_name};
 use crate::ids::ClusterTime;
 
-/// A text (RFC 3428) that no phone of its addressee has taken yet.
+/// An instant message (SIP MESSAGE, RFC 3428) that no phone of its recipient has accepted yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Text {
-    /// Later ones have higher ones.
+    /// ID. Identifies the message in the tenant. Later messages have higher IDs. Example: `"01a2a7c3e500"`.
     #[n(1)]
     pub id: String,
-    /// Who wrote it.
+    /// Sender. The extension that sent the message. Example: `"101"`.
     #[n(2)]
     pub from: String,
-    /// For whom it is.
+    /// Recipient. The extension to which the message is addressed. Example: `"102"`.
     #[n(3)]
     pub to: String,
-    /// When it came.
+    /// Time received. When Tandem received the message, in milliseconds since the Unix epoch. Example: `1798106400000`.
     #[n(4)]
     #[schema(value_type = u64)]
     pub time: ClusterTime,
-    /// Its media type.
+    /// Content type. The media type of the body, up to 128 bytes. Example: `"text/plain"`.
     #[n(5)]
     pub kind: String,
-    /// What it says.
+    /// Body. The content of the message, up to 2,048 bytes. Example: `"Running late"`.
     #[n(6)]
     pub body: String,
 }

@@ -1,4 +1,4 @@
-//! E-mails that are to be sent.
+//! The replicated queue of outgoing e-mail: voicemail to e-mail, and invoices.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -7,28 +7,29 @@ use utoipa::ToSchema;
 use crate::bounds::MESSAGES_MAX;
 use crate::config::{Kind, Reference, Resource, Unfit, check_email};
 
-/// A message in a voicemail that its owner wants by e-mail, or an invoice. It is removed when a server has taken that.
+/// A queued e-mail that carries a voicemail message or an invoice. It is removed when a mail relay has accepted it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mail {
-    /// The id of the message; of an invoice [`Mail::of_invoice`].
+    /// Message ID. The ID of the voicemail message to send, or `invoice-` followed by the invoice number.
+    /// Example: `"invoice-17"`.
     #[n(1)]
     pub message: String,
-    /// The address.
+    /// Recipient. The e-mail address to send to. Example: `"ann@example.com"`.
     #[n(2)]
     pub to: String,
 }
 
-/// No message's id begins so.
+/// The key prefix of invoice mails. No voicemail ID starts with it.
 const INVOICE: &str = "invoice-";
 
 impl Mail {
-    /// What stands for the id of a message when an invoice is sent.
+    /// The value of `message` for the mail that carries this invoice.
     pub fn of_invoice(number: &str) -> String {
         format!("{INVOICE}{number}")
     }
 
-    /// The number of the invoice that is sent, if it is one.
+    /// The invoice number, if the mail carries an invoice.
     pub fn invoice(&self) -> Option<&str> {
         self.message.strip_prefix(INVOICE)
     }

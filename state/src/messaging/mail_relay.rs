@@ -1,4 +1,4 @@
-//! The servers that take the switch's e-mails.
+//! The SMTP relays through which Tandem sends e-mail.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,32 +8,37 @@ use crate::bounds::MAIL_RELAYS_MAX;
 use crate::config::credentials::{self, Login};
 use crate::config::{Edge, Resource, Unfit, check_email, check_name};
 
-/// A server that takes e-mails for everybody (SMTP, RFC 5321). Of several the one whose name comes first is tried first.
+/// An SMTP relay (RFC 5321) that sends voicemail, faxes and invoices for all tenants. Tandem tries the relays in name
+/// order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MailRelay {
-    /// Such as `main`.
+    /// Name. Identifies the relay and sets its position in the order of attempts. 1 to 63 letters, digits, `.`, `_` and
+    /// `-`. Example: `"main"`.
     #[n(1)]
     pub name: String,
-    /// `smtps://HOST` speaks TLS from the start (port 465), `smtp+tls://HOST` begins with STARTTLS (port 587), and `smtp://HOST` encrypts nothing (port 25). `:PORT` may follow.
+    /// Server URL. `smtps://HOST` uses implicit TLS (port 465), `smtp+tls://HOST` uses STARTTLS (port 587), and
+    /// `smtp://HOST` is unencrypted (port 25). Append `:PORT` for another port.
+    /// Example: `"smtp+tls://mail.example.com"`.
     #[n(2)]
     pub server: String,
-    /// By which this switch proves itself there; left out where its address is enough.
+    /// Credentials. The user name and password for SMTP authentication. Omit them if the relay trusts the nodes'
+    /// addresses.
     #[n(3)]
     pub auth: Option<Login>,
-    /// From whom e-mails come, such as `voicemail@provider.example`.
+    /// Sender address. The address from which Tandem sends its e-mail. Example: `"voicemail@example.com"`.
     #[n(4)]
     pub from: String,
 }
 
-/// How a server is spoken to: the scheme of its URL, and its usual port.
+/// The TLS mode of an SMTP connection, which the URL scheme selects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailTls {
-    /// Not at all.
+    /// Unencrypted.
     None,
-    /// Once both have agreed (RFC 3207).
+    /// STARTTLS (RFC 3207).
     Later,
-    /// From the start (RFC 8314).
+    /// Implicit TLS (RFC 8314).
     AtOnce,
 }
 
@@ -44,7 +49,7 @@ const SCHEMES: [(&str, MailTls, u16); 3] = [
 ];
 
 impl MailRelay {
-    /// Its host and port, and whether TLS is spoken.
+    /// Parses `server` into TLS mode, host and port.
     pub fn place(&self) -> Option<(MailTls, &str, u16)> {
         let read = |(scheme, tls, usual): (&str, MailTls, u16)| {
             let place = self.server.strip_prefix(scheme)?;
@@ -83,7 +88,7 @@ impl Resource for MailRelay {
     }
 
     fn complete(&mut self, former: Option<&MailRelay>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
-        // Another server is not told what this one was.
+        // Never send the stored password to a different server.
         let same = former.filter(|former| former.server == self.server);
         credentials::complete(&mut self.auth, same.and_then(|former| former.auth.as_ref()));
         Ok(())

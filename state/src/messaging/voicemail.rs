@@ -1,4 +1,4 @@
-//! What callers leave for somebody who did not answer.
+//! Voicemail messages and received faxes in an extension's mailbox.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,57 +8,59 @@ use crate::bounds::{MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX, SHOWN_NAME_MAX};
 use crate::config::{Kind, Reference, Resource, Unfit};
 use crate::ids::{CallId, ClusterTime, FileHash};
 
-/// A message in the voicemail of an extension.
+/// A voicemail message or a received fax in an extension's mailbox.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Message {
-    /// Later calls have higher ones.
+    /// ID. Identifies the message in the tenant. Messages from later calls have higher IDs.
+    /// Example: `"01a2a7c3e50000000000000012670"`.
     #[n(1)]
     pub id: String,
-    /// For whom it is.
+    /// Mailbox. The extension for which the message was left. Example: `"101"`.
     #[n(2)]
     pub extension: String,
-    /// Who left it.
+    /// Caller number. The number of the caller who left the message. Example: `"+442079460123"`.
     #[n(3)]
     pub from: String,
-    /// The name that the caller showed.
+    /// Caller name. The display name that the caller presented. Example: `"Ann"`.
     #[n(4)]
     pub name: String,
-    /// When the caller began to speak.
+    /// Start time. When the recording started, in milliseconds since the Unix epoch. Example: `1798106400000`.
     #[n(5)]
     #[schema(value_type = u64)]
     pub time: ClusterTime,
-    /// How long it is.
+    /// Duration. The length of the message in seconds. Example: `23`.
     #[n(6)]
     pub seconds: u32,
-    /// The sound: WAV, mu-law, 8 kHz.
+    /// File hash. The SHA-256 of the audio file (WAV, mu-law, 8 kHz), or of a fax's PDF, in hexadecimal.
+    /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(7)]
     #[schema(value_type = String)]
     pub sound: FileHash,
-    /// Somebody has listened to it.
+    /// Heard. Whether the message has been played.
     #[n(8)]
     pub heard: bool,
-    /// The call in which it was left.
+    /// Call ID. The call in which the message was left. Example: `4711`.
     #[n(9)]
     #[schema(value_type = u64)]
     pub call: CallId,
-    /// So many times its node died, or gave the call away, while the caller spoke: up to a second is missing each time.
-    /// Of a fax: 1 if it broke off.
+    /// Gaps. How often the call's node failed or handed the call over during the recording. Up to one second is missing
+    /// each time. For a fax, 1 means that it is incomplete. Example: `0`.
     #[n(10)]
     pub gaps: u32,
-    /// It is a fax of so many pages, and `sound` is their PDF; 0: it is spoken.
+    /// Fax pages. The number of pages if the message is a fax, or 0 for a voice message. Example: `2`.
     #[n(11)]
     pub pages: u32,
 }
 
 impl Message {
-    /// The id of the n-th message that is left in a call.
+    /// The ID of the message with this sequence number within a call.
     pub fn id_of(began: ClusterTime, call: CallId, number: u32) -> String {
         let [_, _, _, _, _, _, _, _, low @ ..] = call.0.to_be_bytes();
         format!("{:012x}{:016x}{number:x}", began.0, u64::from_be_bytes(low))
     }
 
-    /// Of its file.
+    /// The media type of the message's file.
     pub fn media_type(&self) -> &'static str {
         if self.pages > 0 { "application/pdf" } else { "audio/wav" }
     }
@@ -88,7 +90,7 @@ impl Resource for Message {
         self.extension == extension
     }
 
-    /// It may have been removed when somebody says that he has heard it.
+    /// Marking a message as heard must not recreate it if it was deleted in the meantime.
     fn is_remark(&self) -> bool {
         self.heard
     }

@@ -1,14 +1,15 @@
-//! Country calling codes (ITU-T E.164), and the one spelling that a number has behind its code.
+//! Country calling codes (ITU-T E.164), and the normalisation of the digits that follow the code.
 
-/// Codes of one and two digits; all others have three.
+/// The calling codes of one and two digits. All others have three.
 const SHORT: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
     +57 +58 +60 +61 +62 +63 +64 +65 +66 +81 +82 +84 +86 +90 +91 +92 +93 +94 +95 +98";
 
-/// Codes without a national prefix, behind which numbers may begin with a zero; and +1, behind which routing refuses any prefix.
+/// Codes after which a leading zero is kept: countries without a national prefix, whose numbers may start with zero,
+/// and +1, after which routing refuses any prefix.
 const KEEP_ZERO: &str = "+1 +39 +47 +225 +226 +227 +229 +241 +242 +247 +267 +268 +378 +501 +507 +676 +679 +687 +800 +853 +881 +888 +974 +992";
 
-/// National prefixes other than `0`: the code, the prefix, and the least digits behind it. Shorter numbers begin so by themselves, as
-/// +7 812 does.
+/// National prefixes other than `0`: the calling code, the prefix, and the minimum number of digits after it. In a
+/// shorter number, such as +7 812, these digits are part of the number.
 const OTHER_PREFIXES: [(&str, &str, usize); 6] = [
     ("+7", "8", 10),
     ("+36", "06", 8),
@@ -18,22 +19,24 @@ const OTHER_PREFIXES: [(&str, &str, usize); 6] = [
     ("+993", "8", 8),
 ];
 
-/// Codes behind which `8 10` leads abroad, and the digits of their own numbers.
+/// Codes of countries whose international prefix is `8 10`, with the length of their national numbers.
 const ABROAD_BY_10: [(&str, usize); 3] = [("+7", 10), ("+375", 9), ("+993", 8)];
 
 fn is_among(codes: &str, code: &str) -> bool {
     codes.split(' ').any(|known| known == code)
 }
 
-/// `+44` of `+442079460123`.
+/// The calling code of a number: `+44` for `+442079460123`.
 pub(crate) fn calling_code(number: &str) -> &str {
     let short =
         [2, 3].into_iter().filter_map(|length| number.get(..length)).find(|code| is_among(SHORT, code));
     short.or_else(|| number.get(..4)).unwrap_or(number)
 }
 
-/// A number with `+`, without the national prefix that people write behind the code: `+44 (0)20 …`. Carriers leave that out too, so class
-/// and price must not see it. `None`: it has two such prefixes, or one that leads abroad, and nobody can tell which number is meant.
+/// Strips a national prefix that is written after the calling code, as in `+44 (0)20 …`. Carriers ignore such a prefix,
+/// so classification and rating must not see it.
+///
+/// Returns `None` if the number is ambiguous: it has two national prefixes, or an international prefix.
 pub fn without_national_prefix(number: &str) -> Option<String> {
     let code = calling_code(number);
     let national = number.strip_prefix(code)?;
@@ -44,7 +47,7 @@ pub fn without_national_prefix(number: &str) -> Option<String> {
     behind_prefix(code, rest).is_none().then(|| format!("{code}{rest}"))
 }
 
-/// A number that is no longer than those at home may begin with `10` by itself.
+/// Whether an international prefix follows the code. A number of at most national length may itself start with `10`.
 fn leads_abroad(code: &str, national: &str) -> bool {
     let rest = national.strip_prefix('8').unwrap_or(national);
     rest.starts_with("10") && ABROAD_BY_10.iter().any(|(of, digits)| *of == code && rest.len() > *digits)

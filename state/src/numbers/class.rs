@@ -1,4 +1,5 @@
-//! What kind of number is called: by the price list, by what is known of the numbers of the world, and else by its country.
+//! Number classes for call barring. The class of a destination comes from the rate deck, from the built-in prefix
+//! tables, or else from its country.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,51 +12,59 @@ use utoipa::ToSchema;
 use crate::config::Rate;
 use crate::numbers::calling_code::calling_code;
 
-/// A kind of number outside. A tenant calls those kinds that it is allowed to.
+/// The class of a PSTN number. A tenant can call only the classes that its account allows; by default these are
+/// `domestic`, `international` and `mobile`.
+///
+/// - `domestic`: in the country of the tenant's dial rules.
+/// - `international`: in any other country.
+/// - `mobile`: a number whose rate has this class in the rate deck.
+/// - `premium`: premium-rate and personal numbers, pagers and directory enquiries.
+/// - `satellite`: satellite phones.
+/// - `high_risk`: countries that are common toll-fraud destinations.
+/// - `inbound`: one of the tenant's own DIDs whose inbound calls it pays for, such as a toll-free number.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record, Serialize, Deserialize, ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum NumberClass {
-    /// In the country that the tenant's dial rules name.
+    /// In the country of the tenant's dial rules.
     #[n(1)]
     Domestic,
-    /// In another one.
+    /// In any other country.
     #[default]
     #[n(2)]
     International,
-    /// What a price list calls so.
+    /// Assigned by a rate deck.
     #[n(3)]
     Mobile,
-    /// Premium rate, personal numbers and pagers: their owners earn by the call.
+    /// Premium-rate numbers, personal numbers and pagers, whose owners earn from each call.
     #[n(4)]
     Premium,
-    /// A phone that speaks to a satellite.
     #[n(5)]
     Satellite,
-    /// In a country to which calls are mostly fraud.
+    /// In a country that is a common toll-fraud destination.
     #[n(6)]
     HighRisk,
-    /// One of the tenant's own, whose callers from outside it pays for, such as a toll-free number.
+    /// A DID whose inbound calls the tenant pays for, such as a toll-free number.
     #[n(7)]
     Inbound,
 }
 
 impl NumberClass {
-    /// What a tenant may call unless its account says otherwise.
+    /// The classes that a tenant may call unless its account says otherwise.
     pub const USUAL: [NumberClass; 3] =
         [NumberClass::Domestic, NumberClass::International, NumberClass::Mobile];
 
-    /// The class of a number in E.164 form, for somebody who pays by this rate and is at home in this country.
+    /// Classifies an E.164 number, given the caller's rate for it and the calling code of the caller's country.
     pub fn of(number: &str, rate: Option<&Rate>, home: &str) -> NumberClass {
         let said = rate.and_then(|rate| Some((rate.prefix.len(), rate.class?)));
-        // Some dial the zero of their country's own numbers behind its code, and some carriers leave it out.
+        // Some callers dial the national zero after the calling code, and some carriers strip it.
         let without_zero = without_zero(number);
         let dear =
             without_zero.as_deref().and_then(listed).filter(|(_, class)| !NumberClass::USUAL.contains(class));
         let listed = dear.or_else(|| listed(number)).map(|(prefix, class)| (prefix.len(), class));
         let listed = directory(without_zero.as_deref().unwrap_or(number)).or(listed);
-        // Of two that are as long the last one counts.
+        // Of two prefixes of equal length the last wins, which is the rate's.
         let known = listed.into_iter().chain(said).max_by_key(|(length, _)| *length);
         let is_domestic = || !home.is_empty() && number.trim_start_matches('+').starts_with(home);
         match known {
@@ -95,13 +104,14 @@ fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
     prefixes.find_map(|prefix| LISTED.get_key_value(prefix)).map(|(prefix, class)| (*prefix, *class))
 }
 
-/// Directory enquiries in Europe: 118 and up to three digits. Their length alone tells them from numbers in Reading.
+/// Recognises European directory enquiries: 118 and up to three digits. Only the length distinguishes them from numbers
+/// in Reading (+44 118).
 fn directory(number: &str) -> Option<(usize, NumberClass)> {
     let rest = number.strip_prefix(country(number))?.strip_prefix("118")?;
     (rest.len() <= 3).then_some((number.len(), NumberClass::Premium))
 }
 
-/// `+44` for `+440`. Italian numbers have their zero for good.
+/// Strips zeros after the calling code: `+440` becomes `+44`. In Italy the zero is part of the number.
 fn without_zero(number: &str) -> Option<String> {
     let code = country(number);
     let rest = number.strip_prefix(code)?;
@@ -109,9 +119,9 @@ fn without_zero(number: &str) -> Option<String> {
     (shorter.len() < rest.len() && code != "+39").then(|| format!("{code}{shorter}"))
 }
 
-/// How the numbers of a number's country begin.
+/// The prefix that identifies a number's country.
 pub(crate) fn country(number: &str) -> &str {
-    // Behind +1 there are many.
+    // Many countries share +1, and differ by area code.
     let island =
         listed(number).filter(|(prefix, _)| number.starts_with("+1") && prefix.len() == "+1242".len());
     match island {

@@ -1,4 +1,4 @@
-//! Numbers that are no extensions.
+//! DIDs and internal numbers, and the destinations that they route to.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -6,37 +6,39 @@ use utoipa::ToSchema;
 
 use crate::config::{Kind, Reference, Resource, Unfit, e164};
 
-/// A number and where it leads: one from outside, or one that is dialled inside its tenant.
+/// A DID or an internal number, and the destination of its calls.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Number {
-    /// E.164 with `+`, unique in the cluster; or 1 to 15 digits alone, beside the tenant's extensions.
+    /// Number. A DID in E.164 form with `+`, which is unique in the cluster and which only an operator can add. Or an
+    /// internal number of 1 to 15 digits, which must differ from the tenant's extensions. Example: `"+442079460100"`.
     #[n(1)]
     pub number: String,
-    /// Where its calls go.
+    /// Destination. The extension, call flow, queue or conference room that receives the number's calls.
     #[n(2)]
     pub to: NumberTarget,
 }
 
-/// Where a number leads.
+/// The destination of a number, in the same tenant. It is an object with exactly one of these keys:
+///
+/// - `extension`: the number of an extension.
+/// - `flow`: the name of a call flow.
+/// - `queue`: the name of a queue.
+/// - `room`: the name of a conference room.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum NumberTarget {
-    /// An extension of the same tenant.
     #[n(1)]
     Extension(#[n(1)] String),
-    /// A callflow of the same tenant.
     #[n(2, since = 2)]
     Flow(#[n(1)] String),
-    /// A queue of the same tenant.
     #[n(3, since = 2)]
     Queue(#[n(1)] String),
-    /// A room of the same tenant.
     #[n(4, since = 2)]
     Room(#[n(1)] String),
 }
 
-/// None, which no number may have.
+/// An empty destination, which validation rejects.
 impl Default for NumberTarget {
     fn default() -> Self {
         NumberTarget::Extension(String::new())
@@ -61,7 +63,7 @@ impl Resource for Number {
         if self.to == NumberTarget::default() { Err(Unfit::new("to", "is missing")) } else { Ok(()) }
     }
 
-    /// The world's numbers are the provider's to give.
+    /// The provider assigns DIDs.
     fn is_granted(key: &str) -> bool {
         is_from_outside(key)
     }
@@ -85,7 +87,7 @@ impl Resource for Number {
     }
 }
 
-/// Whether it is a number of the world, and not of one tenant alone.
+/// Whether the number is a DID rather than an internal number.
 fn is_from_outside(number: &str) -> bool {
     number.starts_with('+')
 }

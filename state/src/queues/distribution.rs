@@ -1,8 +1,8 @@
-//! Queues: who waits, who has time, and who is offered to whom.
+//! Automatic call distribution (ACD): tracks waiting callers and available agents, and offers callers to agents.
 //!
-//! A caller is in a queue while his call stands at a step that says so: nothing else puts him there or takes him out, so that no caller
-//! is lost and none stays behind. Offers are made here, in the order of the log, so that all nodes know of the same one and nobody is
-//! offered two callers. The call's owner rings whom it is told.
+//! A caller is in a queue exactly while its call flow is at a `queue` step. Nothing else adds or removes callers, so
+//! none is lost or left behind. Offers are made in Raft log order, so all nodes agree on them and no agent is offered
+//! two callers. The call's owner then rings the agents that the offer names.
 
 use tandem_callflow::{QueueStand, Stand};
 
@@ -17,15 +17,15 @@ use crate::outcome::{Outcome, Reply};
 use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued};
 use crate::tables::State;
 
-/// Who did not take a call is offered none for so long; each time in a row that is twice as long, up to the most.
+/// How long an agent is skipped after a missed offer. The time doubles with each consecutive miss.
 const MISSED_MS: u64 = 10_000;
-/// See [`MISSED_MS`].
+/// The upper limit of that backoff.
 const MISSED_MS_MAX: u64 = 320_000;
-/// So many callers let one pass at most who needs no skill that they need.
+/// How many waiting callers are searched for one whose skill requirement an idle agent meets.
 const PASSED_MAX: usize = 100;
 
 impl Call {
-    /// Where its callflow has its caller wait.
+    /// The state of the `queue` step, if the call flow is at one.
     fn stands_in_queue(&self) -> Option<&QueueStand> {
         match &self.program.path.last()?.kind {
             StepKind::Named(Stand::Wait(stand)) => Some(stand),
@@ -33,14 +33,14 @@ impl Call {
         }
     }
 
-    /// Who rings for its caller rings no more: the node that had them ring has lost the call.
+    /// Withdraws the current offer, because the node that was ringing the agents has lost the call.
     pub(crate) fn wait_again(&mut self) {
         if let Some(Queued { stage: stage @ QueueStage::Offered(_), .. }) = &mut self.queued {
             *stage = QueueStage::Waits;
         }
     }
 
-    /// Who has answered its caller: one of these, or somebody who was quicker.
+    /// The party that answered the caller: one of the `offered` agents, or another that picked the call up first.
     fn taken_by(&self, offered: &[String]) -> Option<&str> {
         if self.is_in_flow() {
             return None;
@@ -53,7 +53,8 @@ impl Call {
 }
 
 impl State {
-    /// What has become of a caller in his queue, by where his call stands now. Its legs are in their table.
+    /// Updates the caller's queue membership to match its current call flow step. The call's legs must already be in
+    /// their table.
     pub(crate) fn follow_queue(&mut self, step: &mut Step<'_>, call: &mut Call) {
         let stand = call.stands_in_queue().cloned();
         match (call.queued.take(), stand) {
@@ -107,7 +108,7 @@ impl State {
         queued
     }
 
-    /// His callflow has gone on, or somebody talks to him.
+    /// Handles a caller that is past the `queue` step: the call flow moved on, or the call was answered.
     fn out_of_queue(&mut self, step: &mut Step<'_>, call: &mut Call, mut queued: Queued) {
         let offered = match &queued.stage {
             QueueStage::Served(by, answered) => {
@@ -137,7 +138,7 @@ impl State {
         call.queued = Some(queued);
     }
 
-    /// The call is over, and out of the tables.
+    /// Takes an ended call out of its queue. The call has already been removed from the tables.
     pub(crate) fn leave_queue(&mut self, step: &mut Step<'_>, call: &mut Call) {
         let Some(queued) = call.queued.take() else { return };
         match &queued.stage {
@@ -161,7 +162,7 @@ impl State {
         answered: ClusterTime,
     ) {
         let rests_ms = self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
-        // Whoever was quicker than the queue's agents has no rest after it.
+        // An extension that picked the call up but is not an agent gets no wrap-up.
         if self.is_agent(call.tenant, &by) {
             let agent = self.queues.agents.entry((call.tenant, by.clone())).or_default();
             agent.served = step.now;
@@ -170,7 +171,7 @@ impl State {
         self.tell_queue(step, call, queued, QueueStep::Served { by, answered, rests_ms });
     }
 
-    /// An agent did not take a call: he is left alone for a while.
+    /// Records a missed offer, and skips the agent for the backoff time.
     fn has_missed(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
         let rest_ms =
@@ -189,7 +190,7 @@ impl State {
         self.tell_queue_of(step, (call.tenant, facts(call)), queued, what);
     }
 
-    /// The same of a caller whose call may be over.
+    /// Counts and emits a queue event for a call that may have ended.
     pub(crate) fn tell_queue_of(
         &mut self,
         step: &mut Step<'_>,
@@ -227,7 +228,7 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Time has passed: some have waited too long, and some have rested enough.
+    /// Runs on each tick: times out callers, and offers calls to agents whose wrap-up has ended.
     pub(crate) fn tend_queues(&mut self, step: &mut Step<'_>) {
         let mut from = (TenantId::PROVIDER, String::new(), 0);
         while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
@@ -240,10 +241,10 @@ impl State {
         }
     }
 
-    /// Those who have waited too long. Where a queue is no more, nobody waits for it.
+    /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
     fn turn_away_late(&mut self, step: &mut Step<'_>, tenant: TenantId, queue: &str) {
         let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
-        // Who has come back stands before those who wait longer.
+        // A caller who was called back is ahead of callers that have waited longer, so check them all.
         let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
         let callers = self.callers_of(tenant, queue, None).filter_map(|call| self.calls.active.get(call));
         let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
@@ -255,7 +256,7 @@ impl State {
         }
     }
 
-    /// Whoever waits longest is offered to those who have time.
+    /// Offers waiting callers to idle agents, longest wait first.
     pub(crate) fn serve_queues(&mut self, step: &mut Step<'_>, tenant: TenantId) {
         self.call_back(step, tenant);
         for (_, name) in self.queues_with_callers(tenant) {
@@ -274,7 +275,8 @@ impl State {
         }
     }
 
-    /// Who is next, with those whom he is offered to. Whoever needs a skill that nobody has who has time lets others pass.
+    /// The next caller, the agents to ring, and the ring time. A caller is passed over while no idle agent has the
+    /// required skill.
     fn next_offer(&self, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
         let queue = self.find::<Queue>(tenant, name)?;
         let idle: Vec<&QueueAgent> = self.idle_agents(tenant, queue).collect();
@@ -290,7 +292,7 @@ impl State {
         })
     }
 
-    /// Those who have time for a queue.
+    /// The queue's agents that can take a call.
     pub(crate) fn idle_agents<'a>(
         &'a self,
         tenant: TenantId,
@@ -299,7 +301,7 @@ impl State {
         queue.agents.iter().filter(move |agent| self.agent(tenant, &agent.extension).0 == AgentState::Idle)
     }
 
-    /// The queues in which somebody waits for whom nobody has had time, the one of the longest wait first.
+    /// The tenant's queues that have callers without an offer, the queue with the longest wait first.
     fn queues_with_callers(&self, tenant: TenantId) -> Vec<(u64, String)> {
         let mut queues = Vec::new();
         let mut from = (tenant, String::new(), 0);
@@ -313,13 +315,13 @@ impl State {
         queues
     }
 
-    /// For whom nobody has had time yet, the next one first, as far as they have better places than this.
+    /// The callers without an offer, in queue order. With a position, only those ahead of it.
     fn callers_of(&self, tenant: TenantId, queue: &str, place: Option<u64>) -> impl Iterator<Item = &CallId> {
         let end = (tenant, queue.to_owned(), place.unwrap_or(u64::MAX));
         self.queues.waiting.range((tenant, queue.to_owned(), 0)..end).map(|(_, call)| call)
     }
 
-    /// Whom of these a queue offers its next caller.
+    /// Selects the idle agents to ring, by tier and then by the queue's strategy.
     fn who_has_time(&self, tenant: TenantId, queue: &Queue, idle: Vec<&QueueAgent>) -> Vec<String> {
         let tier = idle.iter().map(|agent| agent.tier).min();
         let idle = idle.into_iter().filter(|agent| Some(agent.tier) == tier).map(|agent| &agent.extension);
@@ -332,13 +334,13 @@ impl State {
         one.cloned().into_iter().collect()
     }
 
-    /// Whether an extension serves any queue.
+    /// Whether the extension is an agent of any queue.
     pub fn is_agent(&self, tenant: TenantId, number: &str) -> bool {
         let own = Reference { kind: Kind::Extension, key: number.to_owned() };
         self.referring_to(tenant, &own).any(|by| by.kind == Kind::Queue)
     }
 
-    /// What an agent does, and since when as far as that is known.
+    /// An agent's current state and, as far as it is known, when that state began.
     pub fn agent(&self, tenant: TenantId, number: &str) -> (AgentState, ClusterTime) {
         let row = (tenant, number.to_owned());
         let agent = self.queues.agents.get(&row);
@@ -370,12 +372,12 @@ impl State {
         }
     }
 
-    /// How many wait in a queue at better places than this; `None`: than any that is still to be given.
+    /// The number of callers waiting ahead of a position. With `None`, all waiting callers.
     pub fn waiting_before(&self, tenant: TenantId, queue: &str, place: Option<u64>) -> u32 {
         u32::try_from(self.callers_of(tenant, queue, place).count()).unwrap_or(u32::MAX)
     }
 
-    /// Who waits in a queue, those included for whom agents ring; the next one first.
+    /// All waiting callers in queue order, including those for whom agents are ringing.
     pub fn waiting_in(&self, tenant: TenantId, queue: &str) -> Vec<(&Call, &Queued)> {
         let rows = self.callers_of(tenant, queue, None);
         let offered =

@@ -1,150 +1,148 @@
-//! Callers in queues, and what is known of those who serve them.
+//! The replicated state of queued callers and of agents, and the counters of queue statistics.
 
 use serde::Serialize;
 use tandem_encoding::Record;
 
 use crate::ids::ClusterTime;
 
-/// A caller in a queue; it stays with his call until nobody whom the queue found talks to him any more.
+/// A call's membership in a queue. It stays with the call until the agent who answered has left the call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Queued {
-    /// Which.
     #[n(1)]
     pub queue: String,
-    /// Whoever has a lower one is served first.
+    /// Lower positions are served first.
     #[n(2)]
     pub place: u64,
-    /// Since when.
+    /// When the wait began.
     #[n(3)]
     pub since: ClusterTime,
-    /// So many offers came to nothing.
+    /// The number of offers that went unanswered.
     #[n(4)]
     pub in_vain: u32,
-    /// How far he is.
     #[n(5)]
     pub stage: QueueStage,
 }
 
-/// How far somebody is in a queue.
+/// A caller's progress through a queue.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum QueueStage {
-    /// Nobody has had time for him yet.
+    /// Waiting for an available agent.
     #[n(1)]
     Waits,
-    /// These extensions ring for him.
+    /// These agents' extensions are ringing.
     #[n(2)]
     Offered(#[n(1)] Vec<String>),
-    /// This one has him, since then.
+    /// Answered by this extension at this time.
     #[n(3)]
     Served(#[n(1)] String, #[n(2)] ClusterTime),
-    /// He is to wait no longer, for this reason: `timeout` or `full`.
+    /// Turned away for this reason: `timeout` or `full`.
     #[n(4)]
     Over(#[n(1)] String),
 }
 
-/// What is known of an extension that serves queues, beside its calls.
+/// An agent's queue status, apart from the agent's calls.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct Agent {
-    /// He gets no calls from queues.
+    /// Set while the agent is paused or logged out.
     #[n(1)]
     pub absence: Option<Absence>,
-    /// Since when that is so, or no longer so.
+    /// When `absence` last changed.
     #[n(2)]
     pub since: ClusterTime,
-    /// Nor does he before this.
+    /// The end of wrap-up or of the backoff after a missed offer. The agent gets no offers before this time.
     #[n(3)]
     pub rests_until: ClusterTime,
-    /// When his last call from a queue ended.
+    /// When the agent's last queue call ended.
     #[n(4)]
     pub served: ClusterTime,
-    /// When he was offered one last.
+    /// When the agent was last offered a call.
     #[n(5)]
     pub offered: ClusterTime,
-    /// So many of them in a row he did not take.
+    /// The number of consecutive missed offers.
     #[n(6)]
     pub missed: u32,
-    /// Until then his presence is counted.
+    /// The time up to which the agent's available time has been added to the statistics.
     #[n(7)]
     pub counted: ClusterTime,
 }
 
-/// Why an agent gets no calls from queues.
+/// Why an agent gets no queue calls.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Absence {
-    /// For a while, for this reason.
+    /// Paused, with a reason.
     #[n(1)]
     Paused(#[n(1)] String),
-    /// He has gone home.
+    /// Logged out.
     #[n(2)]
     Away,
 }
 
-/// What an agent does now.
+/// An agent's current state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AgentState {
-    /// The next caller may be his.
+    /// Available for the next caller.
     Idle,
-    /// One is offered to him.
+    /// Ringing for a queued caller.
     Offered,
-    /// He has a call, from a queue or not.
+    /// On a call, whether or not it came from a queue.
     Talking,
-    /// He rests after one.
+    /// In wrap-up after a queue call.
     WrapUp,
-    /// He wants no calls for a while, or missed several.
+    /// Paused, in DND, or skipped after a missed offer.
     Paused,
-    /// He has logged out, or has no phone.
+    /// Logged out or not registered.
     Away,
 }
 
-/// Of whom figures are kept.
+/// The agent or queue that a row of statistics describes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Subject {
-    /// An extension that serves queues.
+    /// An agent, by extension.
     #[n(1)]
     Agent(#[n(1)] String),
-    /// A queue.
+    /// A queue, by name.
     #[n(2)]
     Queue(#[n(1)] String),
 }
 
-/// What was in a queue, or done by an agent, within an hour. What became of a caller counts for the hour in which he came.
+/// One hour of statistics for a queue or an agent. A caller's result counts in the hour of arrival.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct QueueFigures {
-    /// Callers who came; of an agent, those for whom he was rung.
+    /// Callers that joined the queue; for an agent, offers.
     #[n(1)]
     pub offered: u32,
-    /// Those of them who were answered.
+    /// Calls that were answered.
     #[n(2)]
     pub answered: u32,
-    /// And that soon enough.
+    /// Calls that were answered within the service level threshold.
     #[n(3)]
     pub in_time: u32,
-    /// Those who hung up before; of an agent, those whom he did not answer.
+    /// Callers that abandoned the queue; for an agent, missed offers.
     #[n(4)]
     pub missed: u32,
-    /// Those whose callflow went on without an answer.
+    /// Callers whose call flow moved on without an answer.
     #[n(5)]
     pub left: u32,
-    /// How long those waited who were answered.
+    /// Total wait of the answered callers.
     #[n(6)]
     pub waited_ms: u64,
-    /// The longest of these waits.
+    /// Longest wait of an answered caller.
     #[n(7)]
     pub longest_ms: u64,
-    /// Talk.
+    /// Talk time.
     #[n(8)]
     pub talked_ms: u64,
-    /// Rest after it.
+    /// Wrap-up time.
     #[n(9)]
     pub rested_ms: u64,
-    /// How long an agent was there, neither paused nor away.
+    /// Time for which an agent was logged in and not paused.
     #[n(10)]
     pub present_ms: u64,
 }
 
 impl QueueFigures {
-    /// Both together.
+    /// Merges two rows.
     pub fn plus(self, other: QueueFigures) -> QueueFigures {
         QueueFigures {
             offered: self.offered.saturating_add(other.offered),

@@ -1,4 +1,4 @@
-//! Queues: callers wait in them until somebody has time.
+//! The queue resource (ACD): agents, ring strategy, wrap-up, announcements and callbacks.
 
 use std::collections::BTreeMap;
 
@@ -13,91 +13,106 @@ use crate::config::{Kind, Live, Reference, Resource, Unfit, check_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
-/// A queue: callers wait in it in the order in which they came, and its agents take them.
+/// A call queue (ACD). Callers wait in order of arrival until an agent is available. The queue skips agents who are on
+/// a call, in wrap-up, paused, in DND or not registered.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Queue {
-    /// By which numbers and callflows lead to it.
+    /// Name. Identifies the queue in the tenant; numbers and call flows refer to it by this name. 1 to 63 letters,
+    /// digits, `.`, `_` and `-`. Example: `"support"`.
     #[n(1)]
     pub name: String,
-    /// Who is offered the next caller.
+    /// Ring strategy. How the queue selects among its available agents.
     #[n(2)]
     pub strategy: QueueStrategy,
-    /// The extensions that serve it: `"101"`, or `{"extension": "103", "tier": 1, "skills": {"german": 5}}`. One queue alone is shown with the `state` of each, and
-    /// `since` when.
+    /// Agents. Up to 1,000 agents. Each is an extension number, or an object with `extension` and optionally `tier` and
+    /// `skills`. A higher tier (the default is 0) is tried only if no agent of a lower tier is available. `skills` maps
+    /// skill names to levels, which a call flow can require. When you read a single queue, each agent also has its
+    /// current `state` and the time `since` which it applies.
+    /// Example: `["101",{"extension":"103","tier":1,"skills":{"german":5}}]`.
     #[n(3)]
     #[schema(value_type = Vec<Value>)]
     pub agents: Vec<QueueAgent>,
-    /// So long an agent rests after a call, whichever of his queues it came from.
+    /// Wrap-up time. How long an agent gets no call from any queue after a call from this one, as a duration from `0s`
+    /// to `1h`. Example: `"30s"`.
     #[n(4)]
     #[schema(value_type = String)]
     pub wrap_up: Span,
-    /// So long a caller waits at most.
+    /// Maximum wait. How long a caller can wait, as a duration from `1s` to `10h`. The `queue` step then ends with the
+    /// outcome `timeout`. Example: `"5m"`.
     #[n(5)]
     #[schema(value_type = String)]
     pub longest_wait: Span,
-    /// So long an agent's phone rings before the caller is offered to the next one.
+    /// Agent ring time. How long an agent's phone rings before the queue tries the next agent, as a duration from `1s`
+    /// to `10m`. Example: `"20s"`.
     #[n(6)]
     #[schema(value_type = String)]
     pub ring: Span,
-    /// So many callers wait at once; who comes then hears how the callflow goes on.
+    /// Maximum waiting callers. How many callers can wait at once. For further callers, the `queue` step ends with the
+    /// outcome `full`. If omitted, there is no limit. Example: `25`.
     #[n(7)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub places: Option<u32>,
-    /// What they hear.
+    /// Music on hold. The name of the prompt that waiting callers hear. Example: `"hold-music"`.
     #[n(8)]
     #[schema(value_type = String)]
     pub music: Prompt,
-    /// So often a caller is told his place; left out, never.
+    /// Announcement interval. How often a caller hears the position and the estimated wait, as a duration from `10s` to
+    /// `1h`. If omitted, there are no announcements. Example: `"60s"`.
     #[n(9)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub announce: Option<Span>,
-    /// Who is answered within this time was served well: the service level counts them.
+    /// Service level threshold. A call counts towards the service level if it is answered within this duration, from
+    /// `1s` to `1h`. Example: `"30s"`.
     #[n(10)]
     #[schema(value_type = String)]
     pub answer_within: Span,
-    /// Whether its calls are recorded.
+    /// Record calls. Records all of the queue's calls. Requires the tenant's `recording` quota.
     #[n(11)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub record: bool,
-    /// Whether its agents hear a tone when a supervisor begins to listen.
+    /// Monitoring tone. Plays the agent a tone when a supervisor starts to monitor the call.
     #[n(12)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub tells_agents: bool,
-    /// Whether a caller can hang up by pressing 1, and is called when it is his turn.
+    /// Offer callbacks. A waiting caller can press 1, hang up and keep the position. Tandem calls back when that
+    /// position is first and an agent is free.
     #[n(13)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub calls_back: bool,
 }
 
-/// Who is offered the next caller.
+/// How a queue selects among its available agents.
+///
+/// - `longest_idle`: rings the agent whose last queue call ended longest ago.
+/// - `ring_all`: rings all available agents, and the first to answer gets the call.
+/// - `round_robin`: rings the agents in turn, starting with the one whose last offer is the oldest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum QueueStrategy {
-    /// Whose last call from a queue is longest ago.
+    /// The agent whose last queue call ended longest ago.
     #[default]
     #[n(1)]
     LongestIdle,
-    /// All who have time; the first that answers has him.
+    /// All available agents; the first to answer gets the call.
     #[n(2)]
     RingAll,
-    /// One after the other, whoever took the last call.
+    /// The agent whose last offer is the oldest.
     #[n(3)]
     RoundRobin,
 }
 
-/// An extension that serves a queue. Written as its number, if nothing else is said of it.
+/// An agent of a queue. It is serialised as a plain extension number if it has no tier or skills.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize)]
 #[serde(from = "Written", into = "Written")]
 pub struct QueueAgent {
-    /// Its number.
     #[n(1)]
     pub extension: String,
-    /// Those of a lower one are asked first; others when none of them has time.
+    /// Lower tiers are tried first, and a higher tier only if none of their agents is available.
     #[n(2)]
     pub tier: u32,
-    /// What he knows, and how well: callflows may ask for that.
+    /// Skill levels by skill name, for skills-based routing in call flows.
     #[n(3)]
     pub skills: BTreeMap<String, u32>,
 }
@@ -105,7 +120,7 @@ pub struct QueueAgent {
 #[derive(Serialize, Deserialize)]
 #[serde(
     untagged,
-    expecting = "an agent is an extension in quotes, \"101\", or {extension: \"103\", tier: 1}"
+    expecting = "an agent must be a quoted extension such as \"101\", or {extension: \"103\", tier: 1}"
 )]
 enum Written {
     Number(String),
@@ -115,7 +130,7 @@ enum Written {
         tier: u32,
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         skills: BTreeMap<String, u32>,
-        // These are only shown: who changes what was read sends them too.
+        // Read-only fields. They are accepted and ignored, so that a client can send back what it has read.
         #[serde(default, skip_serializing)]
         state: Value,
         #[serde(default, skip_serializing)]
@@ -123,7 +138,7 @@ enum Written {
     },
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde gives it so")]
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn is_first(tier: &u32) -> bool {
     *tier == 0
 }
@@ -147,17 +162,17 @@ impl From<QueueAgent> for Written {
 }
 
 impl QueueAgent {
-    /// Whether he has this skill so well; everybody has one without a name.
+    /// Whether the agent has the skill at this level or higher. An empty skill matches every agent.
     pub(crate) fn has(&self, skill: &str, level: u32) -> bool {
         skill.is_empty() || self.skills.get(skill).is_some_and(|known| *known >= level)
     }
 }
 
-/// Agents of one queue.
+/// Maximum agents of one queue.
 const AGENTS_MAX: usize = 1_000;
 
 impl Queue {
-    /// Whether this extension serves it.
+    /// Whether this extension is one of the queue's agents.
     pub fn is_served_by(&self, extension: &str) -> bool {
         self.agents.iter().any(|agent| agent.extension == extension)
     }
@@ -188,13 +203,13 @@ impl Resource for Queue {
     const KEY: &'static str = "name";
     const HAS_CALLS: bool = true;
     const LIVE: &'static [Live] = &[
-        Live { name: "waiting", what: "who waits, the next one first", value: waiting },
+        Live { name: "waiting", what: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and `position`. Example: `[]`.", value: waiting },
         Live {
             name: "callbacks",
-            what: "who has hung up and is called when it is his turn, the next one first",
+            what: "Pending callbacks. In queue order, each with `id`, `from`, `from_name`, `since`, `tries` and `call`. Example: `[]`.",
             value: callbacks,
         },
-        Live { name: "agents", what: "its agents, with what each does since when", value: agents },
+        Live { name: "agents", what: "Agents. Each with its current `state` and the time `since` which it applies. Example: `[]`.", value: agents },
     ];
 
     fn key(&self) -> &str {

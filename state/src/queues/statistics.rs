@@ -1,4 +1,4 @@
-//! What queues and their agents did, hour by hour. It is counted where it is decided, so that it agrees with the events.
+//! Hourly queue and agent statistics. They are counted where the queue events are emitted, so the two always agree.
 
 use crate::event::QueueStep;
 use crate::ids::*;
@@ -6,14 +6,14 @@ use crate::queues::{QueueFigures, Subject};
 use crate::tables::State;
 
 const HOUR_MS: u64 = 3_600_000;
-/// Figures are kept so long.
+/// How long statistics are kept.
 const KEPT_MS: u64 = 40 * 24 * HOUR_MS;
 
 fn hour_of(at: ClusterTime) -> ClusterTime {
     ClusterTime(at.0 - at.0 % HOUR_MS)
 }
 
-/// How much of a span lies in each hour.
+/// Splits a time span at hour boundaries into (start, milliseconds) parts.
 fn by_hour(from: ClusterTime, until: ClusterTime) -> impl Iterator<Item = (ClusterTime, u64)> {
     let first = Some(from).filter(|from| *from < until);
     let parts = std::iter::successors(first, move |from| {
@@ -23,7 +23,7 @@ fn by_hour(from: ClusterTime, until: ClusterTime) -> impl Iterator<Item = (Clust
 }
 
 impl State {
-    /// What was in a queue of late, by whole hours.
+    /// Sums a queue's statistics over the whole hours that overlap the last `ago_ms`.
     pub fn queue_figures_since(&self, tenant: TenantId, queue: &str, ago_ms: u64) -> QueueFigures {
         let (first, queue) =
             (ClusterTime(self.time.0.saturating_sub(ago_ms)), Subject::Queue(queue.to_owned()));
@@ -32,7 +32,7 @@ impl State {
         hours.fold(QueueFigures::default(), |sum, hour| sum.plus(*hour))
     }
 
-    /// Counts what subscribers are told: whoever adds up the events comes to the same.
+    /// Adds a queue event to the statistics, so that summing the events gives the same totals.
     pub(crate) fn count_news(
         &mut self,
         (tenant, queue): (TenantId, &str),
@@ -67,12 +67,12 @@ impl State {
                     self.count_span(tenant, &of, (now, now.plus_ms(*rests_ms)), |all| &mut all.rested_ms);
                 }
             }
-            // He is counted when he is answered, or hangs up for good.
+            // The caller is counted later, on answer or on finally leaving the queue.
             QueueStep::TurnedAway(_) | QueueStep::Postponed | QueueStep::Returned => {}
         }
     }
 
-    /// Counts something of a queue or an agent for the hour in which it was.
+    /// Updates the row of a queue or agent for the hour that contains `at`.
     fn count(
         &mut self,
         tenant: TenantId,
@@ -87,7 +87,7 @@ impl State {
         what(self.queues.statistics.entry(row).or_default());
     }
 
-    /// The same of a span, for each hour its part.
+    /// Adds a time span to a counter, split over the hours that it covers.
     fn count_span(
         &mut self,
         tenant: TenantId,
@@ -112,7 +112,7 @@ impl State {
         }
     }
 
-    /// An agent who is there has been so until now.
+    /// Adds the time since the last count to the agent's available time, unless the agent is paused or logged out.
     pub(crate) fn count_presence(&mut self, tenant: TenantId, number: &str, now: ClusterTime) {
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
         let counted = std::mem::replace(&mut agent.counted, now);
@@ -122,13 +122,13 @@ impl State {
         }
     }
 
-    /// What the queues and agents of a tenant did in the hours that begin within this time, as it is known now.
+    /// The tenant's queue and agent statistics for the hours that start in this range, up to the present.
     pub fn figures_of(
         &self,
         tenant: TenantId,
         (from, until): (ClusterTime, ClusterTime),
     ) -> Vec<(ClusterTime, Subject, QueueFigures)> {
-        // Whoever is there now has been so since he was last counted.
+        // Include the agents' available time since they were last counted.
         let mut now = self.clone();
         let agents =
             self.queues.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);

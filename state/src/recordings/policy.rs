@@ -1,5 +1,7 @@
-//! Which calls are recorded. That is decided here, so that the limits of a tenant hold in the whole cluster; the node of a call does it.
-//! Where a limit is reached, the recording is refused, and never the call.
+//! Call recording policy: which calls are recorded, quotas and retention.
+//!
+//! The state machine decides, so that a tenant's quotas hold across the cluster, and the call's node does the
+//! recording. Reaching a quota refuses the recording, never the call.
 
 use std::collections::BTreeSet;
 
@@ -14,16 +16,16 @@ use crate::outcome::{Outcome, Reply};
 use crate::recordings::Tape;
 use crate::tables::State;
 
-/// Minutes are counted by days, for so many of them.
+/// Recorded minutes are counted per day, over a window of [`DAYS`] days.
 const DAY_MS: u64 = 24 * 3_600_000;
 const DAYS: u64 = 30;
-/// The limit of these.
+/// The refusal reason for the quota of recorded minutes.
 const MINUTES: &str = "recorded minutes";
-/// Recordings that are removed by one tick at most.
+/// Maximum expired recordings that one tick removes for a tenant.
 const REMOVED_MAX: usize = 100;
 
 impl State {
-    /// Two begin to talk, or do so no longer.
+    /// Starts or stops the recording when the set of connected legs changes.
     pub(crate) fn follow_tape(&mut self, step: &mut Step<'_>, call: &mut Call) {
         let Some(terms) = self.recording_terms(call.tenant) else {
             return self.end_tape(step, call);
@@ -53,7 +55,7 @@ impl State {
             || self.extensions_in(call).any(|recorded| recorded == Recorded::Always)
     }
 
-    /// What the extensions want that talk in a call.
+    /// The recording modes of the extensions that are connected in the call.
     fn extensions_in(&self, call: &Call) -> impl Iterator<Item = Recorded> {
         let legs = call.bridge.keys().filter_map(|leg| self.calls.legs.get(leg));
         let own = legs.filter(|leg| leg.trunk.is_empty());
@@ -104,7 +106,7 @@ impl State {
         before_ms.saturating_add(going_on_ms) >= u64::from(minutes) * 60_000
     }
 
-    /// Since when each call of a tenant is recorded that is.
+    /// The start times of the tenant's running recordings.
     fn taped_now(&self, tenant: TenantId) -> impl Iterator<Item = ClusterTime> {
         let rows = self
             .recordings
@@ -114,7 +116,7 @@ impl State {
         rows.filter_map(|((_, call), ())| self.calls.active.get(call)?.tape.as_ref()?.since)
     }
 
-    /// Nobody talks any more, or not the same.
+    /// Stops the recording and clears its status, because the conversation ended or its parties changed.
     pub(crate) fn end_tape(&mut self, step: &mut Step<'_>, call: &mut Call) {
         self.pause_tape(step, call);
         call.tape = None;
@@ -127,7 +129,7 @@ impl State {
         tell_tape(step, call, TapeStep::Stopped);
     }
 
-    /// Somebody wants a call recorded, or no longer.
+    /// Starts or pauses a recording on demand. `on: None` toggles it.
     pub(crate) fn tape(
         &mut self,
         step: &mut Step<'_>,
@@ -162,7 +164,7 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Time has passed: of tenants whose minutes are used up nothing more is recorded.
+    /// Runs on each tick: stops the recordings of tenants that have used up their minutes.
     pub(crate) fn end_overlong_tapes(&mut self, step: &mut Step<'_>) {
         let tenants: BTreeSet<TenantId> = self.recordings.active.keys().map(|(tenant, _)| *tenant).collect();
         for tenant in tenants {
@@ -182,7 +184,7 @@ impl State {
         }
     }
 
-    /// Time has passed: what is kept no longer goes.
+    /// Runs on each tick: removes old daily totals, and recordings that are past their retention time.
     pub(crate) fn forget_recordings(&mut self, step: &Step<'_>) {
         if self.recordings.daily_ms.is_empty() && self.config.recordings.is_empty() {
             return;
@@ -207,7 +209,7 @@ impl State {
     }
 }
 
-/// The queue that brought its parties together.
+/// The queue that connected the call's parties.
 fn queue_of(call: &Call) -> Option<&str> {
     let taken = call.observes.as_ref().map(|observer| &observer.queue);
     let queue = call.queued.as_ref().map(|queued| &queued.queue).or(taken);

@@ -1,4 +1,4 @@
-//! What was said in calls that were recorded.
+//! Stored call recordings, the tenant's recording quota, and the recording modes of extensions.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::Span;
@@ -10,48 +10,50 @@ use crate::calls::Party;
 use crate::config::{Message, Resource, Unfit};
 use crate::ids::{CallEpoch, CallId, ClusterTime, FileHash, InteractionId};
 
-/// A recorded call, or a part of it: a long one has several, and so has one that is put through, interrupted, or changes its node. All parts of
-/// a conversation have the same interaction.
+/// One file of a call recording. A conversation has several files if it is long, or if it is transferred, paused or
+/// moved to another node. All files of a conversation share the same `interaction`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Recording {
-    /// Later ones have higher ones.
+    /// ID. Identifies the file in the tenant. Later recordings have higher IDs.
+    /// Example: `"01a2a7c3e50000000000000012670e1p0"`.
     #[n(1)]
     pub id: String,
-    /// Which.
+    /// Call ID. The call that was recorded. Example: `4711`.
     #[n(2)]
     #[schema(value_type = u64)]
     pub call: CallId,
-    /// Kept over transfers.
+    /// Interaction ID. Links the calls and recordings of one conversation across transfers. Example: `4711`.
     #[n(3)]
     #[schema(value_type = u64)]
     pub interaction: InteractionId,
-    /// When this part begins.
+    /// Start time. When this file starts, in milliseconds since the Unix epoch. Example: `1798106400000`.
     #[n(4)]
     #[schema(value_type = u64)]
     pub start: ClusterTime,
-    /// How long it is.
+    /// Duration. The length of this file in seconds. Example: `185`.
     #[n(5)]
     pub seconds: u32,
-    /// The sound: WAV, mu-law, 8 kHz, two channels.
+    /// File hash. The SHA-256 of the audio file (WAV, mu-law, 8 kHz, two channels), in hexadecimal.
+    /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(6)]
     #[schema(value_type = String)]
     pub sound: FileHash,
-    /// Who is heard in which channel, the left one first.
+    /// Parties. The party on each audio channel, the left channel first.
     #[n(7)]
     pub parties: Vec<Party>,
-    /// The queue that brought them together, if one did.
+    /// Queue. The queue that connected the parties, or empty if there was none. Example: `"support"`.
     #[n(8)]
     pub queue: String,
 }
 
 impl Recording {
-    /// The id of a part.
+    /// The ID of one file of a recording.
     pub fn id_of(start: ClusterTime, call: CallId, epoch: CallEpoch, part: u32) -> String {
         format!("{}e{}p{part}", Message::id_of(start, call, 0), epoch.0)
     }
 
-    /// Whether this extension takes part.
+    /// Whether this extension is one of the recorded parties.
     fn has(&self, extension: &str) -> bool {
         self.parties.iter().any(|party| party.number == extension)
     }
@@ -82,19 +84,18 @@ impl Resource for Recording {
     }
 }
 
-/// What sound becomes that is recorded.
+/// The resource that recorded audio is stored as.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Taken {
-    /// A message for somebody who did not answer.
+    /// A voicemail message.
     #[n(1)]
     Message(#[n(1)] Message),
-    /// A part of a call.
+    /// One file of a call recording.
     #[n(2)]
     Call(#[n(1)] Recording),
 }
 
 impl Taken {
-    /// Its id.
     pub fn id(&self) -> &str {
         match self {
             Taken::Message(message) => &message.id,
@@ -102,7 +103,7 @@ impl Taken {
         }
     }
 
-    /// In which call it was said, and from when on.
+    /// The call in which the audio was recorded, and the start time.
     pub fn said(&self) -> (CallId, ClusterTime) {
         match self {
             Taken::Message(message) => (message.call, message.time),
@@ -110,7 +111,7 @@ impl Taken {
         }
     }
 
-    /// How many are heard, each in a channel of his own.
+    /// The number of audio channels, one for each party.
     pub fn channels(&self) -> u8 {
         match self {
             Taken::Message(_) => 1,
@@ -118,7 +119,7 @@ impl Taken {
         }
     }
 
-    /// The same, so long, and with so many gaps.
+    /// Sets the duration and, for voicemail, the number of gaps.
     #[must_use]
     pub fn lasting(self, seconds: u32, gaps: u32) -> Taken {
         match self {
@@ -127,7 +128,7 @@ impl Taken {
         }
     }
 
-    /// The same with its sound.
+    /// Sets the hash of the audio file.
     #[must_use]
     pub fn heard_as(self, sound: FileHash) -> Taken {
         match self {
@@ -137,37 +138,44 @@ impl Taken {
     }
 }
 
-/// What a tenant may record; left out, nothing. What is left out here has no limit.
+/// A tenant's call recording quota. A tenant without one cannot record. At a limit, Tandem refuses or stops the
+/// recording, and the call continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RecordingTerms {
-    /// Calls at once, in the whole cluster.
+    /// Concurrent recordings. How many calls can be recorded at once, cluster-wide. If omitted, there is no limit.
+    /// Example: `10`.
     #[n(1)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_once: Option<u32>,
-    /// Minutes within 30 days.
+    /// Monthly minutes. How many minutes can be recorded within the last 30 days. If omitted, there is no limit.
+    /// Example: `1000`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub minutes_monthly: Option<u32>,
-    /// After this time a recording is removed.
+    /// Retention time. How long a recording is kept before Tandem deletes it, as a duration. If omitted, recordings are
+    /// kept indefinitely. Example: `"30d"`.
     #[n(3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub keep: Option<Span>,
 }
 
-/// Which calls of an extension are recorded.
+/// The call recording mode of an extension.
+///
+/// - `never`: the extension cannot start a recording, but other parties can still record its calls.
+/// - `on_demand`: the user starts and pauses the recording with `*1`.
+/// - `always`: all of the extension's calls are recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Recorded {
-    /// None by its doing.
+    /// The extension cannot start a recording.
     #[n(1)]
     Never,
-    /// Those in which it presses `*1`.
+    /// The user starts and pauses the recording with `*1`.
     #[default]
     #[n(2)]
     OnDemand,
-    /// All.
     #[n(3)]
     Always,
 }

@@ -1,4 +1,4 @@
-//! Calls that are recorded.
+//! The recording status of an active call.
 
 use std::collections::BTreeSet;
 
@@ -6,16 +6,18 @@ use tandem_encoding::Record;
 
 use crate::ids::*;
 
-/// Whether two who talk are recorded. It is decided when they begin to talk, and when somebody wants it otherwise.
+/// Whether a conversation is being recorded. This is decided when the parties are connected, and on each request to
+/// start or pause.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Tape {
-    /// They; none while the call is between two talks.
+    /// The connected legs. Empty while the call is between two conversations.
     #[n(1)]
     pub legs: BTreeSet<LegId>,
-    /// They are, since then.
+    /// When the running recording started, or `None` if the call is not being recorded.
     #[n(2)]
     pub since: Option<ClusterTime>,
-    /// Somebody has started the recording, or paused it. That holds when the call moves or is transferred.
+    /// The last on-demand request: start (`true`) or pause (`false`). It persists when the call moves or is
+    /// transferred.
     #[n(3)]
     pub wanted: Option<bool>,
 }

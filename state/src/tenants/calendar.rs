@@ -1,4 +1,4 @@
-//! Calendars: who is busy by his is not rung.
+//! Calendar-based do not disturb (DND), from iCalendar or CalDAV.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -7,18 +7,22 @@ use utoipa::ToSchema;
 use crate::bounds::URI_MAX;
 use crate::config::{Login, Unfit, credentials};
 
-/// Somebody's calendar. While an event there says that he is busy, it is as if he had switched on "do not disturb".
+/// An extension's calendar. While it shows a busy event, Tandem treats the extension as in do not disturb (DND). Tandem
+/// reads the calendar every five minutes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Calendar {
-    /// Where it is: the address of an iCalendar file (RFC 5545), or of a calendar that speaks CalDAV (RFC 4791).
+    /// Calendar URL. The `http://` or `https://` address of an iCalendar file (RFC 5545) or a CalDAV calendar (RFC
+    /// 4791). A private address must be in the provider's `inner_networks`.
+    /// Example: `"https://calendar.example.com/ann/meetings/"`.
     #[n(1)]
     pub url: String,
-    /// By which this switch proves itself there.
+    /// Credentials. The user name and password for the calendar server. Omit them if the calendar needs no login.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub auth: Option<Login>,
-    /// Numbers that ring him all the same.
+    /// Allowed callers. Up to 100 caller numbers that ring through during a busy event.
+    /// Example: `["102","+442079460123"]`.
     #[n(3)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub except: Vec<String>,
@@ -38,7 +42,7 @@ impl Calendar {
     }
 
     pub(crate) fn complete(&mut self, former: Option<&Calendar>) {
-        // Another server is not told what this one was.
+        // Never send the stored password to a different server.
         let server = |url: &str| url.splitn(4, '/').take(3).collect::<Vec<_>>().join("/");
         let same = former.filter(|former| server(&former.url) == server(&self.url));
         credentials::complete(&mut self.auth, same.and_then(|former| former.auth.as_ref()));

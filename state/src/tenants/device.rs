@@ -1,4 +1,4 @@
-//! Devices: desk phones.
+//! Provisioned desk phones: MAC address, BLF keys, and per-device SIP credentials.
 
 use std::fmt;
 
@@ -11,55 +11,59 @@ use crate::config::{Digests, Edge, Kind, Reference, Resource, Unfit};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
-/// A desk phone: on the desk of an extension, or in stock.
+/// A desk phone that fetches its configuration from Tandem (auto-provisioning). It is assigned to an extension, or is
+/// in stock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Device {
-    /// MAC address, unique in the cluster: 12 hexadecimal digits, with or without colons or hyphens.
+    /// MAC address. 12 hexadecimal digits, with or without colons or hyphens, unique in the cluster. It is stored in
+    /// lower case without separators. Example: `"00:15:65:aa:bb:cc"`.
     #[n(1)]
     #[serde(deserialize_with = "mac")]
     pub mac: String,
-    /// Who makes it, such as `yealink`: lower-case letters, digits and `-`.
+    /// Vendor. The manufacturer, which selects the provisioning template. 1 to 63 lower-case letters, digits and `-`.
+    /// Example: `"yealink"`.
     #[n(2)]
     pub vendor: String,
-    /// Such as `t54w`: lower-case letters, digits and `-`.
+    /// Model. The phone's model, in 1 to 63 lower-case letters, digits and `-`. Example: `"t54w"`.
     #[n(3)]
     pub model: String,
-    /// Whose phone it is; left out, it is in stock.
+    /// Extension. The extension that the phone is assigned to. If omitted, the phone is in stock. Example: `"101"`.
     #[n(4)]
     pub extension: Option<String>,
-    /// What it has to show before it is given its settings. Left out, it stays, or a new one is drawn.
+    /// Provisioning secret. 16 to 128 bytes that the phone must present to fetch its configuration. The device's SIP
+    /// password is derived from it. If omitted, an existing device keeps its secret and a new one gets a random secret.
     #[n(5)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
-    /// Extensions whose lamps it shows, in the order of its keys.
+    /// BLF keys. Up to 100 extensions that the phone monitors on its BLF keys, in key order. Example: `["102","103"]`.
     #[n(6, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub keys: Vec<String>,
-    /// By what it proves itself at its extension, under its MAC address as name. It follows from the secret.
+    /// Digests of the device's SIP password, which is derived from `secret`. The user name is the MAC address.
     #[n(7, since = 2)]
     #[serde(skip)]
     pub phone: Digests,
-    /// The same of the secret before, which a phone has until it has fetched the new one ...
+    /// Digests of the previous SIP password. They stay valid until the phone fetches the new one, or until
+    /// `former_until`.
     #[n(8, since = 2)]
     #[serde(skip)]
     pub former: Digests,
-    /// ... or until then.
     #[n(9, since = 2)]
     #[serde(skip)]
     pub former_until: Option<ClusterTime>,
-    /// When it first fetched its settings, or last fetched a new secret.
+    /// When the phone first fetched its configuration, or last fetched a new secret.
     #[n(10, since = 2)]
     #[serde(skip)]
     pub fetched: Option<ClusterTime>,
 }
 
-/// So long a phone that is off may keep a former secret.
+/// How long the previous SIP password stays valid for a phone that has not fetched the new one.
 const FORMER_MS: u64 = 24 * 3_600_000;
 const KEYS_MAX: usize = 100;
 
-/// A text that is stored and never printed.
+/// A secret string. Tandem stores it, and never writes it to a log.
 #[derive(Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Secret(pub String);
@@ -135,13 +139,14 @@ fn mac<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     String::deserialize(deserializer).map(|given| plain_mac(&given))
 }
 
-/// As provisioning names its files: lower case, without what stands between the digits.
+/// Normalises a MAC address as provisioning file names have it: lower case, without separators.
 fn plain_mac(given: &str) -> String {
     given.chars().filter(|c| !matches!(c, ':' | '-')).map(|c| c.to_ascii_lowercase()).collect()
 }
 
 impl State {
-    /// Desk phones prove themselves for the domain of their tenant. For another one they get other passwords, as by another secret.
+    /// The tenant's devices whose SIP credentials change with `domain`, updated. Digests depend on the realm, so a new
+    /// domain rotates them as a new secret does.
     pub fn devices_for(&self, tenant: TenantId, domain: &str, edge: &dyn Edge) -> Vec<Device> {
         let renewed = self.all_of::<Device>(tenant).filter_map(|known| {
             let mut now = known.clone();
@@ -153,7 +158,7 @@ impl State {
 }
 
 impl Device {
-    /// By what its phone may prove itself now.
+    /// The digests with which the phone can currently authenticate.
     pub fn digests(&self, now: ClusterTime) -> impl Iterator<Item = &Digests> {
         let former = Some(&self.former).filter(|_| self.former_until.is_some_and(|until| now < until));
         std::iter::once(&self.phone).chain(former).filter(|digests| !digests.is_none())
@@ -161,7 +166,6 @@ impl Device {
 }
 
 impl Secret {
-    /// Whether there is none.
     pub fn is_none(&self) -> bool {
         self.0.is_empty()
     }

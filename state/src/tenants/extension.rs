@@ -1,4 +1,5 @@
-//! Extensions.
+//! The extension resource: a SIP account with its credentials, caller ID and calling features (DND, call forwarding,
+//! call waiting, blocklist, speed dial, hot desking).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,160 +19,186 @@ use crate::numbers::class::NumberClass;
 use crate::tables::State;
 use crate::tenants::password::weakness;
 
-/// A user's number inside a tenant. A new one needs `password` or `password_digest`.
+/// An extension: a SIP account in a tenant, with its calling features. A new extension needs `password` or
+/// `password_digest`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Extension {
-    /// Digits, 1 to 15.
+    /// Extension number. 1 to 15 digits, unique in the tenant. It is also the SIP user name. Example: `"101"`.
     #[n(1)]
     pub number: String,
-    /// Shown name.
+    /// Display name. The caller name that other parties see, up to 128 bytes. Example: `"Ann"`.
     #[n(2)]
     pub name: String,
-    /// What the password is checked against; it may be given in its place.
+    /// Password digests. The HA1 digests against which Tandem checks the SIP password. Give them in place of
+    /// `password`, for example when you import an export.
     #[n(3)]
     #[serde(rename = "password_digest", skip_serializing_if = "Digests::is_none")]
     #[schema(write_only)]
     pub secret: Digests,
-    /// E.164 shown outside, empty when none.
+    /// Caller ID. The E.164 number that outbound calls present. If empty, Tandem uses the first DID that routes to the
+    /// extension, or else the tenant's first DID. Example: `"+442079460101"`.
     #[n(4)]
     pub caller_id: String,
-    /// What a phone proves that it knows. Left out, a known extension keeps its own.
+    /// SIP password. At least 10 characters and at most 256 bytes; common passwords are refused. Tandem stores only its
+    /// digests. If omitted, an existing extension keeps its password. Changing it removes the extension's
+    /// registrations.
     #[n(5)]
     #[serde(skip_serializing_if = "Clear::is_none")]
     #[schema(write_only)]
     pub password: Clear,
-    /// `md5` for phones that fail when they are offered SHA-256 too.
+    /// Digest algorithm. Set `md5` for phones that fail when a challenge also offers SHA-256. If omitted, Tandem offers
+    /// SHA-256 and MD5.
     #[n(6)]
     pub auth: Option<Auth>,
-    /// Calls that it makes at once at most; 10 when left out.
+    /// Concurrent call limit. How many calls the extension can place at once. If omitted, the limit is 10, or for a PBX
+    /// its channel limit. Example: `4`.
     #[n(7, since = 2)]
     pub calls: Option<u32>,
-    /// Messages in its voicemail are sent there too.
+    /// E-mail address. Tandem sends the extension's voicemail and faxes to this address, and keeps them in the mailbox
+    /// too. If empty, no e-mail is sent. Example: `"ann@example.com"`.
     #[n(8)]
     pub email: String,
-    /// Who is in the same group can take its calls while they ring, by `*8`.
+    /// Pickup group. Extensions in the same group can answer each other's ringing calls with `*8`. Up to 63 letters,
+    /// digits, `.`, `_` and `-`. If empty, the extension is in no group. Example: `"sales"`.
     #[n(9)]
     pub group: String,
-    /// It is a telephone system of the customer's, and not a phone.
+    /// PBX trunk. Makes the extension a SIP trunk to a customer's PBX instead of a phone. Only an operator can set or
+    /// change it.
     #[n(10, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pbx: Option<Box<Pbx>>,
-    /// Its phones are called with encrypted sound (SRTP with keys by SDES). Who calls with it is always answered so.
+    /// Offer SRTP. Tandem offers SRTP with SDES keys when it calls the extension's phones. An SRTP offer from a phone
+    /// is answered with SRTP regardless of this setting.
     #[n(11, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub srtp: bool,
-    /// Nobody rings it.
+    /// Do not disturb. The extension's phones do not ring (DND). Calls follow `forward.busy` if that is set.
     #[n(12, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub do_not_disturb: bool,
-    /// Where its calls go instead.
+    /// Call forwarding. Where the extension's calls go: always, when busy, on no answer, or when unreachable. If
+    /// omitted, calls are not forwarded.
     #[n(13, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forward: Option<Box<Forward>>,
-    /// Which of its calls are recorded, where its tenant may record any; `on_demand` when left out.
+    /// Call recording. Selects the calls of the extension that are recorded. Requires the tenant's `recording` quota.
+    /// If omitted, the mode is `on_demand`.
     #[n(14, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<Recorded>,
-    /// Numbers that don't reach it; `anonymous` stands for all who show none.
+    /// Blocked callers. Up to 200 caller numbers whose calls are rejected. The entry `anonymous` rejects all callers
+    /// that present no number. Example: `["anonymous","+442079460999"]`.
     #[n(15, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refuses: Vec<String>,
-    /// Whoever calls while it talks finds it busy.
+    /// Disable call waiting. A second call gets 486 Busy Here.
     #[n(16, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub one_call: bool,
-    /// Kinds of numbers outside that it may call, of those that its tenant may: all of them when left out. Calls for help always pass.
+    /// Allowed number classes. Narrows the classes of PSTN numbers that the tenant may call. If omitted, all of the
+    /// tenant's classes are allowed; an empty list bars all PSTN calls. Emergency calls are always allowed.
     #[n(17, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow: Option<Vec<NumberClass>>,
-    /// Its own short codes: it dials `*7` and one or two digits for the number that stands here by those.
+    /// Speed dials. Maps keys of one or two digits to numbers. The user dials `*7` followed by the key.
+    /// Example: `{"1":"102","20":"+442079460123"}`.
     #[n(18, since = 2)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub speed_dials: BTreeMap<String, String>,
-    /// 4 to 12 digits that its user types at phones: where he sits down at another one, and where `asks_pin` wants them. Left out, a known
-    /// extension keeps its own; an empty text takes it away.
+    /// PIN. 4 to 12 digits that the user enters for hot desking, and for outbound calls if `asks_pin` is set. If
+    /// omitted, an existing extension keeps its PIN; an empty string removes it. A new PIN clears a lockout.
+    /// Example: `"4711"`.
     #[n(19, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(write_only, value_type = Option<String>)]
     pub pin: Option<Secret>,
-    /// Whoever calls outside from its phones types the PIN first. Calls for help always pass.
+    /// PIN for outbound calls. Tandem asks for `pin` before each PSTN call from the extension's phones. Emergency calls
+    /// and hot-desk users are exempt.
     #[n(20, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub asks_pin: bool,
-    /// Who sits at its phones: he calls from there by his own number, and his calls ring there too.
+    /// Hot-desk guest. The extension whose user is logged in at this extension's phones. These phones place calls as
+    /// the guest, and also ring for the guest's calls. If empty, no guest is logged in. Example: `"102"`.
     #[n(21, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub guest: String,
-    /// While it says that he is busy, nobody rings him.
+    /// Calendar. While this calendar shows a busy event, the extension is treated as in do not disturb. If omitted, no
+    /// calendar is read.
     #[n(22, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calendar: Option<Box<Calendar>>,
-    /// So long he is, by that.
+    /// The end of the current busy period in the calendar.
     #[n(23, since = 2)]
     #[serde(skip)]
     pub busy_until: ClusterTime,
-    /// Its own calls that wanted its PIN, and had none that was right.
+    /// Calls from the extension's own phones that failed to give its PIN.
     #[n(24, since = 2)]
     #[serde(skip)]
     pub guesses: crate::tenants::Guesses,
-    /// The same of calls from other phones. Those can't lock its own.
+    /// Calls from other phones that failed to give its PIN. They count separately, so that they cannot lock out the
+    /// extension's own phones.
     #[n(25, since = 2)]
     #[serde(skip)]
     pub guesses_elsewhere: crate::tenants::Guesses,
 }
 
-/// In [`Extension::refuses`]: whoever shows no number.
+/// The entry in [`Extension::refuses`] that matches callers without a number.
 pub const ANONYMOUS: &str = "anonymous";
 
-/// Numbers that one extension refuses at most.
+/// Maximum length of an extension's blocklist.
 const REFUSED_MAX: usize = 200;
 
 impl Extension {
-    /// Whether nobody is to ring it now; of those whom it would refuse for its calendar alone some may.
+    /// Whether DND applies to a call from `from`, by the setting or by the calendar. The calendar's `except` list
+    /// overrides only the calendar.
     pub fn is_quiet(&self, now: ClusterTime, from: &str) -> bool {
         let is_let_through = |calendar: &Calendar| calendar.except.iter().any(|number| number == from);
         let is_busy = || self.busy_until > now && !self.calendar.as_deref().is_none_or(is_let_through);
         self.do_not_disturb || is_busy()
     }
 
-    /// What is typed at phones; empty: nothing is known.
+    /// The PIN, or an empty string if there is none.
     pub fn pin(&self) -> &str {
         self.pin.as_ref().map(|pin| pin.0.as_str()).unwrap_or_default()
     }
 
-    /// Whether a caller of this number does not reach it.
+    /// Whether the blocklist rejects this caller.
     pub fn refuses(&self, from: &str) -> bool {
-        // Some write `unavailable`, or `restricted`.
+        // Some callers present `unavailable` or `restricted` instead of `anonymous`.
         let from = if from.bytes().any(|byte| byte.is_ascii_digit()) { from } else { ANONYMOUS };
         self.refuses.iter().any(|refused| refused == from)
     }
 }
 
-/// How phones prove that they know a password.
+/// Restricts the digest algorithms that Tandem offers in a challenge. The only value is `md5`, which offers MD5 (RFC
+/// 3261) without SHA-256.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Auth {
-    /// MD5 alone (RFC 3261).
+    /// MD5 only (RFC 3261).
     #[n(1)]
     Md5,
 }
 
-/// HA1 digests over `number:domain:password`, lower-case hexadecimal (RFC 8760).
+/// The HA1 digests of a SIP password: hashes of `number:domain:password` (RFC 8760). They are valid for only one SIP
+/// domain.
 #[derive(Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Digests {
-    /// MD5, for old phones.
+    /// MD5 digest. 32 lower-case hexadecimal digits, for phones that do not support SHA-256. May be empty if `sha256`
+    /// is given. Example: `"5ebe2294ecd0e0f08eab7690d2a6ee69"`.
     #[n(1)]
     #[serde(default)]
     pub md5: String,
-    /// SHA-256.
+    /// SHA-256 digest. 64 lower-case hexadecimal digits. May be empty if `md5` is given.
+    /// Example: `"2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b"`.
     #[n(2)]
     #[serde(default)]
     pub sha256: String,
 }
 
-/// A secret as its owner wrote it. It is neither stored nor printed: who takes it in makes digests of it.
+/// A password in plain text. Tandem hashes it on receipt, and never stores or logs it.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Clear(pub Option<String>);
@@ -183,14 +210,14 @@ impl Resource for Extension {
     const PRIVATE: &'static [&'static str] = &["forward", "refuses", "speed_dials", "calendar"];
     const FIGURES: &'static [Figure] = &[Figure {
         name: "registrations",
-        what: "How many phones are registered for it.",
+        what: "Registrations. The number of contacts that are currently registered. Example: `2`.",
         count: |state, tenant, number| {
             u32::try_from(state.bindings_of(tenant, number).count()).unwrap_or(u32::MAX)
         },
     }];
     const LIVE: &'static [Live] = &[Live {
         name: "busy_until",
-        what: "until when its calendar says that its user is busy",
+        what: "Busy until. The end of the calendar's busy period, or null. Example: `\"2026-12-24T10:00:00Z\"`.",
         value: busy_until,
     }];
     const HAS_CALLS: bool = true;
@@ -287,7 +314,7 @@ impl Resource for Extension {
     }
 
     fn keeps(&mut self, former: &Extension) {
-        // Who has forgotten it gets another one.
+        // A new PIN clears the lockout.
         if self.pin == former.pin {
             (self.guesses, self.guesses_elsewhere) = (former.guesses, former.guesses_elsewhere);
         }
@@ -302,7 +329,7 @@ impl Resource for Extension {
         self.pbx.as_deref().map(|pbx| pbx.address.as_str()).filter(|address| !address.is_empty())
     }
 
-    /// Whose calls need no password, and how many there may be, is the provider's to say.
+    /// Only the provider decides which addresses can call without a password, and on how many channels.
     fn is_for_operator(&self, former: Option<&Extension>) -> bool {
         self.pbx.as_ref() != former.and_then(|former| former.pbx.as_ref())
     }
@@ -333,14 +360,12 @@ fn busy_until(state: &State, tenant: TenantId, number: &str) -> Value {
 }
 
 impl Digests {
-    /// Whether there are none.
     pub fn is_none(&self) -> bool {
         self.md5.is_empty() && self.sha256.is_empty()
     }
 }
 
 impl Clear {
-    /// Whether nothing was given.
     pub fn is_none(&self) -> bool {
         self.0.is_none()
     }
@@ -358,7 +383,7 @@ impl fmt::Debug for Clear {
     }
 }
 
-/// It is always written as if nothing was given.
+/// Always encoded as absent, so that a plain-text password is never stored.
 impl Record for Clear {
     const SHAPE: Shape = Shape::Bytes;
 
@@ -369,7 +394,7 @@ impl Record for Clear {
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         match String::take(from)?.is_empty() {
             true => Ok(Clear::default()),
-            false => Err(Unreadable::Malformed("a secret is in clear")),
+            false => Err(Unreadable::Malformed("a secret is stored in plain text")),
         }
     }
 
@@ -421,7 +446,7 @@ mod tests {
         assert!(!format!("{given:?}").contains("hush-"));
         let stored = tandem_encoding::encode(&given);
         assert!(!String::from_utf8_lossy(&stored).contains("hush-"));
-        assert!(serde_json::to_string(&given).unwrap().contains("hush-"), "who sends the file sends it");
+        assert!(serde_json::to_string(&given).unwrap().contains("hush-"), "the client must send the password in the JSON");
         given.complete(None, "acme.example", &Told).unwrap();
         assert_eq!(
             (given.secret.md5.as_str(), given.password.is_none()),

@@ -1,4 +1,4 @@
-//! Where the calls of an extension go when it does not take them.
+//! Call forwarding of an extension: unconditional, on busy, on no answer and when unreachable.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::Span;
@@ -7,43 +7,50 @@ use utoipa::ToSchema;
 
 use crate::config::Unfit;
 
-/// Each is a number as the extension would dial it, or its own `voicemail`. A phone there rings, whatever that one forwards itself.
+/// An extension's call forwarding. Each target is a number as the extension would dial it, or `voicemail` for its own
+/// mailbox. Forwarding goes one hop: the target rings even if it has a forward of its own. The forwarding extension
+/// pays for a PSTN leg.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Forward {
-    /// For all calls; its own phones don't ring.
+    /// Forward always. The target for all calls; the extension's own phones do not ring. If empty, this forward is off.
+    /// Example: `"+442079460123"`.
     #[n(1)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub always: String,
-    /// For those that find it busy, or that it declines; with `do_not_disturb`, for all.
+    /// Forward on busy. The target when the extension is busy or declines the call, and for all calls during do not
+    /// disturb. If empty, this forward is off. Example: `"102"`.
     #[n(2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub busy: String,
-    /// For those that it does not answer.
+    /// Forward on no answer. The target when the extension does not answer within `after`. If empty, this forward is
+    /// off. Example: `"voicemail"`.
     #[n(3)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub no_answer: String,
-    /// For those that come while it has no phone.
+    /// Forward when unreachable. The target when the extension has no reachable phone. If empty, this forward is off.
+    /// Example: `"+442079460123"`.
     #[n(4)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub unreachable: String,
-    /// So long it rings before `no_answer` counts; 20 s when left out.
+    /// No-answer timeout. How long the extension rings before `no_answer` applies, as a duration from `5s` to `2m`. If
+    /// omitted, it is 20 seconds. Example: `"15s"`.
     #[n(5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub after: Option<Span>,
 }
 
-/// What leads to the extension's own voicemail.
+/// The forwarding target that means the extension's own mailbox.
 pub const VOICEMAIL: &str = "voicemail";
 
 impl Forward {
-    /// All places to which it sends calls.
+    /// All configured forwarding targets.
     pub fn targets(&self) -> impl Iterator<Item = &String> {
         [&self.always, &self.busy, &self.no_answer, &self.unreachable].into_iter().filter(|to| !to.is_empty())
     }
 
-    /// Whether all calls ring at the extension, and nowhere else.
+    /// Whether no forward is set.
     pub fn is_none(&self) -> bool {
         self.targets().next().is_none()
     }

@@ -1,11 +1,9 @@
-//! Which chosen passwords are refused: those that a machine finds in its first thousands of guesses.
+//! Password strength: rejects passwords that a brute-force attack finds in its first few thousand attempts.
 
-/// The shortest, in characters.
 const CHARACTERS_MIN: usize = 10;
-/// The longest, in bytes.
 const BYTES_MAX: usize = 256;
 
-/// Words that guessing begins with, however they are written and whatever digits or signs follow.
+/// Words that dictionary attacks try first. They match in any case, and with any trailing digits or symbols.
 const COMMON: [&str; 28] = [
     "abcdefghij",
     "admin",
@@ -37,7 +35,7 @@ const COMMON: [&str; 28] = [
     "winter",
 ];
 
-/// Why a password is no good for a number.
+/// Why a password is too weak for this extension number, or `None` if it is acceptable.
 pub(crate) fn weakness(password: &str, number: &str) -> Option<&'static str> {
     if password.len() > BYTES_MAX {
         return Some("is longer than 256 bytes");
@@ -56,7 +54,7 @@ pub(crate) fn weakness(password: &str, number: &str) -> Option<&'static str> {
     None
 }
 
-/// `0000000000`, `1234567890`, `9876543210`.
+/// Whether the text is a repeated, ascending or descending sequence: `0000000000`, `1234567890`, `9876543210`.
 fn is_row(text: &str) -> bool {
     let steps = text.as_bytes().windows(2).map(|two| match two {
         [b'9', b'0'] => 1,

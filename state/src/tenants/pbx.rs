@@ -1,4 +1,4 @@
-//! Telephone systems of customers, which have an extension here.
+//! SIP trunks to customers' PBXs, each of which connects as an extension.
 
 use std::net::SocketAddr;
 
@@ -10,39 +10,44 @@ use crate::billing::terms::{Guard, is_default};
 use crate::bounds::CALLS_PER_MINUTE;
 use crate::config::{Unfit, e164};
 
-/// What is known of a customer's telephone system (PBX). Numbers that lead to its extension are its own: it is told which one was called,
-/// and may show any of them.
+/// A SIP trunk to a customer's PBX. The DIDs that route to its extension belong to the PBX: Tandem puts the called DID
+/// in the Request-URI, and the PBX can present any of them as its caller ID.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Pbx {
-    /// Where it listens, and from where it calls without a password, such as `203.0.113.7:5060`, over UDP. Left out, it registers as a phone
-    /// does.
+    /// PBX address. The IP address and UDP port of the PBX, unique in the cluster. Tandem sends calls there, and
+    /// accepts calls from exactly there without credentials. If empty, the PBX registers like a phone.
+    /// Example: `"192.0.2.7:5060"`.
     #[n(1)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub address: String,
-    /// Calls at once, both ways together.
+    /// Channels. The maximum number of concurrent calls, inbound and outbound together. If omitted, there is no limit.
+    /// Example: `30`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub channels: Option<u32>,
-    /// So many more are taken, for a quarter of an hour.
+    /// Burst channels. How many calls beyond `channels` are accepted, for up to 15 minutes. Requires `channels`.
+    /// Example: `5`.
     #[n(3)]
     #[serde(skip_serializing_if = "is_default")]
     pub burst: u32,
-    /// The number outside to which its calls go while it can't be reached.
+    /// Failover number. The E.164 number that receives the PBX's calls while the PBX is unreachable or full. The tenant
+    /// pays for these calls. If empty, callers get 480. Example: `"+442079460123"`.
     #[n(4)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub when_down: String,
-    /// When it is taken for stolen; what is left out is as in its tenant's `guard`.
+    /// Fraud detection. The thresholds at which Tandem blocks the PBX's outbound calls. An omitted threshold comes from
+    /// the tenant's `guard`. If neither sets `calls_per_minute`, it is three for each channel, and at least 30.
     #[n(5)]
     #[serde(skip_serializing_if = "is_default")]
     pub guard: Guard,
 }
 
-/// Calls that a busy office begins on one channel in a minute.
+/// Calls per minute that a busy office starts on one channel.
 const CALLS_PER_CHANNEL: u32 = 3;
 
 impl Pbx {
-    /// Its limits, in a tenant whose phones have these.
+    /// The PBX's effective fraud thresholds, given the tenant's.
     pub(crate) fn guard_within(&self, of_phones: Guard) -> Guard {
         let by_channels = self.channels.unwrap_or(0).saturating_mul(CALLS_PER_CHANNEL).max(CALLS_PER_MINUTE);
         Guard {
@@ -71,12 +76,12 @@ impl Pbx {
         }
     }
 
-    /// Calls that it may have at once, with those of a quarter of an hour.
+    /// The maximum number of concurrent calls, including burst channels.
     pub fn calls_max(&self) -> u32 {
         self.channels.map_or(u32::MAX, |channels| channels.saturating_add(self.burst))
     }
 
-    /// Where it listens, if that is known.
+    /// The PBX's static address, if it has one.
     pub fn listens_at(&self) -> Option<SocketAddr> {
         self.address.parse().ok()
     }

@@ -1,4 +1,4 @@
-//! PINs that people type at phones: who guesses is stopped, from however many phones and at whichever nodes he tries.
+//! PIN lockout for extensions and conference rooms. Failures are counted cluster-wide, across all phones and nodes.
 
 use crate::apply::Step;
 use crate::config::Room;
@@ -8,18 +8,18 @@ use crate::outcome::Refusal;
 use crate::tables::State;
 use crate::tenants::Guesses;
 
-/// Calls that want the PIN of one extension and don't get it. In each it can be typed three times.
+/// Calls without the correct PIN after which an extension's PIN is locked. Each call allows three entries.
 const TRIES_MAX: u32 = 5;
 
 impl State {
-    /// Whether the PIN of an extension was tried too often, for a call from this one.
+    /// Whether the PIN of extension `whose` is locked for calls from extension `from`.
     pub fn is_pin_locked(&self, tenant: TenantId, whose: &str, from: &str) -> bool {
         let own = self.extension(tenant, whose);
         let guesses = own.map(|own| if whose == from { own.guesses } else { own.guesses_elsewhere });
         guesses.is_some_and(|guesses| guesses.at(self.time) >= TRIES_MAX)
     }
 
-    /// Somebody is about to be asked for the PIN of this extension.
+    /// Counts an attempt before the caller is asked for the extension's PIN. Refused while the PIN is locked.
     pub(crate) fn try_pin(
         &mut self,
         step: &mut Step<'_>,
@@ -34,7 +34,7 @@ impl State {
         Ok(())
     }
 
-    /// Somebody has typed a wrong PIN at the door of a room.
+    /// Counts a wrong conference PIN.
     pub(crate) fn count_guess(
         &mut self,
         step: &mut Step<'_>,
@@ -52,7 +52,7 @@ impl State {
         self.put_resource(tenant, room);
     }
 
-    /// The PIN of this extension was right.
+    /// Resets the failure count after a correct PIN.
     pub(crate) fn forget_pin_tries(&mut self, tenant: TenantId, whose: &str, from: &str) {
         self.change_pin_tries(tenant, whose, from, |_| Guesses::default());
     }
@@ -137,6 +137,6 @@ mod tests {
         at(&mut state, later, asks(8));
         let program = Some(program("+442079460000"));
         at(&mut state, later, checkpoint(8, CallChange { program, ..CallChange::default() }));
-        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses_elsewhere.count, 0, "he knows it");
+        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses_elsewhere.count, 0, "a correct PIN resets the count");
     }
 }

@@ -1,10 +1,10 @@
-//! Tries of a PIN that came to nothing.
+//! The counter behind PIN lockout.
 
 use tandem_encoding::Record;
 
 use crate::ids::ClusterTime;
 
-/// How often a PIN was tried in vain. All tries are forgotten half an hour after the first one.
+/// A count of failed PIN attempts. It expires 30 minutes after the first failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Guesses {
     #[n(1)]
@@ -16,7 +16,7 @@ pub struct Guesses {
 impl Guesses {
     pub(crate) const WITHIN_MS: u64 = 30 * 60_000;
 
-    /// How many count now.
+    /// The count at `now`, or 0 if it has expired.
     pub(crate) fn at(self, now: ClusterTime) -> u32 {
         if now.since_ms(self.since) > Guesses::WITHIN_MS { 0 } else { self.count }
     }

@@ -1,4 +1,4 @@
-//! Tenants: the provider's customers, to whom all other resources belong.
+//! The tenant resource: one of the provider's customers, with its SIP domain, limits and dial rules.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -10,79 +10,94 @@ use crate::bounds::{HOST_MAX, NAME_MAX, shown};
 use crate::config::{Edge, Figure, RecordingTerms, Reference, Resource, Terms, Unfit};
 use crate::tables::State;
 
-/// A tenant's own settings.
+/// A tenant: one customer, with its own SIP domain and numbering plan. Only an operator can change these settings.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tenant {
-    /// Unique: lower-case letters, digits and `-`.
+    /// Name. Identifies the tenant in the cluster and in API paths. 1 to 63 lower-case letters, digits and `-`.
+    /// Example: `"acme"`.
     #[n(1)]
     pub name: String,
-    /// SIP domain and digest realm; unique, lower case.
+    /// SIP domain. The host name with which the tenant's phones register, which is also the digest realm. It is unique
+    /// in the cluster, and stored in lower case. Changing it removes all registrations, and each extension's password
+    /// must be set again. Example: `"acme.example.com"`.
     #[n(2)]
     pub domain: String,
-    /// IANA name; `UTC` when left out. Readers show times in it, nothing here computes with it.
+    /// Time zone. The IANA time zone for schedules, spend limits and invoices. Example: `"Europe/London"`.
     #[n(3)]
     pub timezone: String,
-    /// ISO 4217; `USD` when left out.
+    /// Currency. The ISO 4217 code of the currency in which the tenant is charged. It cannot be changed once the
+    /// account has a balance or has been used. Example: `"GBP"`.
     #[n(4)]
     pub currency: String,
-    /// What it may use.
+    /// Limits. The tenant's limits on calls, registrations and storage.
     #[n(5)]
     pub limits: Limits,
-    /// How its users dial outside numbers; left out when they don't.
+    /// Dial rules. How dialled numbers are normalised to E.164, and which are emergency numbers. If omitted, only
+    /// numbers that start with `+` go to a carrier, and **emergency numbers do not work**.
     #[n(6)]
     pub dial_rules: Option<DialRules>,
-    /// How it pays for calls to outside; left out when they are not charged.
+    /// Prepaid account. The rate deck, credit and fraud controls for the tenant's PSTN calls. If omitted, calls are not
+    /// charged.
     #[n(7, since = 2)]
     pub account: Option<Box<Terms>>,
-    /// The tenant who sold it this: he pays for its calls too, by his own price list.
+    /// Reseller. The name of the tenant that resells service to this one. The reseller is also charged for this
+    /// tenant's calls, by its own rate deck. Both need an `account`, and a reseller cannot have a reseller. If empty,
+    /// the tenant is a direct customer. Example: `"partner"`.
     #[n(8, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reseller: String,
-    /// What it may record of its calls; left out, nothing.
+    /// Recording quota. Enables call recording and sets its limits. If omitted, the tenant cannot record calls.
     #[n(9, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recording: Option<RecordingTerms>,
 }
 
-/// What a tenant may use at once; what is left out has no limit.
+/// A tenant's usage limits. A call or registration over a limit gets 503 with `Retry-After`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Limits {
-    /// Calls up at once.
+    /// Concurrent calls. How many calls the tenant can have at once, cluster-wide. If omitted, there is no limit.
+    /// Example: `30`.
     #[n(1)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls: Option<u32>,
-    /// New calls in any second, judged where they arrive.
+    /// Calls per second. How many new calls the tenant can start in any second (CPS), counted at the node that receives
+    /// them. If omitted, there is no limit. Example: `5`.
     #[n(2)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls_per_second: Option<u32>,
-    /// Bindings at once.
+    /// Registrations. How many contacts the tenant can have registered at once. If omitted, there is no limit.
+    /// Example: `200`.
     #[n(3)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registrations: Option<u32>,
-    /// Megabytes of prompts and messages.
+    /// Storage. The space for prompts, voicemail and recordings, in megabytes of 1,000,000 bytes. If omitted, there is
+    /// no limit. Example: `500`.
     #[n(4)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_mb: Option<u32>,
 }
 
-/// How dialled digits become E.164.
+/// A tenant's rules for normalising dialled numbers to E.164, and its emergency numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DialRules {
-    /// Country code, without `+`.
+    /// Country code. The calling code of the tenant's country: 1 to 3 digits without `+`. Example: `"44"`.
     #[n(1)]
     pub country: String,
-    /// Prefix for other countries, such as `00`.
+    /// International prefix. Up to 8 digits that users dial before a country code. If empty, international numbers must
+    /// start with `+`. Example: `"00"`.
     #[n(2)]
     #[serde(default)]
     pub international: String,
-    /// Prefix inside the country, such as `0`.
+    /// National prefix. Up to 8 digits that users dial before a national number. Leave it empty if the country has
+    /// none. Example: `"0"`.
     #[n(3)]
     #[serde(default)]
     pub national: String,
-    /// Numbers that reach help.
+    /// Emergency numbers. Up to 16 numbers of 1 to 8 digits. Calls to them are free, and bypass credit, limits, number
+    /// classes, PINs and fraud blocks. If the list is empty, **emergency calls do not work**. Example: `["999","112"]`.
     #[n(4)]
     #[serde(default)]
     pub emergency: Vec<String>,
@@ -110,12 +125,12 @@ impl Resource for Tenant {
     const FIGURES: &'static [Figure] = &[
         Figure {
             name: "calls",
-            what: "How many calls are up.",
+            what: "Active calls. The number of calls that the tenant currently has. Example: `12`.",
             count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls),
         },
         Figure {
             name: "registrations",
-            what: "How many phones are registered.",
+            what: "Registrations. The number of contacts that are currently registered. Example: `85`.",
             count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.registrations),
         },
     ];

@@ -1,4 +1,4 @@
-//! API tokens: a tenant's, the provider's own, or those of people who are logged in.
+//! Bearer tokens: API tokens of tenants and of the provider, login sessions, and one-time links.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -8,47 +8,56 @@ use crate::bounds::TOKENS_MAX;
 use crate::config::{Digests, Kind, Reference, Resource, Unfit, UserRole, check_name};
 use crate::ids::ClusterTime;
 
-/// Whoever shows its secret may do what its owner may: a tenant, or the provider.
+/// A bearer token. Its secret grants the rights of its owner, a tenant or the provider, unless `role`, `user` or
+/// `extension` narrows them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Token {
-    /// Its public name, unique in the cluster.
+    /// ID. The token's public name, unique in the cluster. 1 to 63 letters, digits, `.`, `_` and `-`.
+    /// Example: `"acme-admin"`.
     #[n(1)]
     pub id: String,
-    /// SHA-256 of the secret.
+    /// Secret hash. The SHA-256 of the token's secret, as 32 bytes.
+    /// Example: `[43,84,13,83,23,29,27,39,11,3,97,70,85,86,34,89,24,34,5,13,98,54,46,62,95,33,23,45,39,62,91,17]`.
     #[n(2)]
     pub hash: [u8; 32],
-    /// When it was made.
+    /// Creation time. When the token was created, in milliseconds since the Unix epoch. Example: `1798106400000`.
     #[n(3)]
     #[schema(value_type = u64)]
     pub created: ClusterTime,
-    /// It speaks for who has this extension, and not for the whole tenant.
+    /// Extension. Restricts the token to the user of this extension. If empty, the token is not tied to an extension.
+    /// Example: `"101"`.
     #[n(4, since = 2)]
     pub extension: String,
-    /// By what a phone in the browser proves itself, under the id as its name.
+    /// Browser phone credentials. The digests with which the browser phone authenticates over SIP. Its user name is the
+    /// token's ID.
     #[n(5, since = 2)]
     #[schema(write_only)]
     pub phone: Digests,
-    /// It is good until then; for ever when left out.
+    /// Expiry time. When the token expires, in milliseconds since the Unix epoch. If omitted, it never expires.
+    /// Example: `1798192800000`.
     #[n(6, since = 2)]
     #[schema(value_type = Option<u64>)]
     pub until: Option<ClusterTime>,
-    /// It opens one session, and is gone with that.
+    /// Single use. The token opens one session, and is then deleted.
     #[n(7, since = 2)]
     pub once: bool,
-    /// It speaks for this user.
+    /// User. The e-mail address of the user for whom the token acts. If empty, the token is not tied to a user.
+    /// Example: `"ann@example.com"`.
     #[n(8, since = 2)]
     pub user: String,
-    /// What may be done with it; left out, all that its owner may, or who has the extension.
+    /// Role. The rights that the token grants. If omitted, it has all rights of its owner, or those of the extension's
+    /// user.
     #[n(9, since = 2)]
     pub role: Option<UserRole>,
-    /// By it this desk phone fetches its settings, once.
+    /// Device. The MAC address of the desk phone that can fetch its configuration once with this token. Empty for other
+    /// tokens. Example: `"001565aabbcc"`.
     #[n(10, since = 2)]
     pub device: String,
 }
 
 impl Token {
-    /// Whether it is still good.
+    /// Whether the token has not yet expired.
     pub fn is_good(&self, now: ClusterTime) -> bool {
         self.until.is_none_or(|until| now < until)
     }
@@ -75,7 +84,8 @@ impl Resource for Token {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        // The extension of a user is his matter: an operator has one in another's tenant.
+        // A user's token refers only to the user, because an operator's extension belongs to a tenant and not to the
+        // token's owner.
         let speaks_for = match self.user.is_empty() {
             true => (Kind::Extension, &self.extension),
             false => (Kind::User, &self.user),

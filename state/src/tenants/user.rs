@@ -1,4 +1,4 @@
-//! People who log in.
+//! Console users: roles, passwords and TOTP two-factor authentication.
 
 use std::fmt;
 
@@ -12,79 +12,94 @@ use crate::ids::TenantId;
 use crate::tables::State;
 use crate::tenants::password::weakness;
 
-/// Somebody who logs in at the console: of a tenant, or the provider's own.
+/// A person who logs in to the console. Users belong to a tenant, except for operators and resellers, who are listed at
+/// the top level.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct User {
-    /// By which he logs in, unique in the cluster.
+    /// E-mail address. The login name, up to 63 bytes and unique in the cluster. It is stored in lower case.
+    /// Example: `"ann@example.com"`.
     #[n(1)]
     #[serde(deserialize_with = "email")]
     pub email: String,
-    /// Shown name.
+    /// Display name. The user's name as the console shows it, up to 128 bytes. Example: `"Ann"`.
     #[n(2)]
     pub name: String,
-    /// What he may do.
+    /// Role. Determines what the user can see and change. A change takes effect at once.
     #[n(3)]
     pub role: UserRole,
-    /// His own extension: its phone is in his browser.
+    /// Extension. The user's own extension, which the browser phone uses. If omitted, the user has no browser phone.
+    /// Changing it ends the user's sessions. Example: `"101"`.
     #[n(4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub extension: Option<String>,
-    /// Of the provider's people: the tenant that a reseller is, or where an operator has his extension.
+    /// Tenant. For a reseller, the reseller's own tenant (required). For an operator, the tenant that has the
+    /// operator's `extension`. Not allowed for other roles. Example: `"acme"`.
     #[n(5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
-    /// What his password is checked against (Argon2id, as a PHC string); it may be given in its place.
+    /// Password hash. An Argon2id hash as a PHC string, with 19 to 64 MiB, 1 to 4 passes and 1 to 4 lanes. Give it in
+    /// place of `password`, for example when you import an export.
     #[n(6)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub password_hash: Secret,
-    /// By which he logs in. Without one he needs a link.
+    /// Password. At least 10 characters and at most 256 bytes. Common passwords and parts of the e-mail address are
+    /// refused. If omitted, an existing user keeps the password; a user without one needs a login link. Changing it
+    /// ends the user's sessions.
     #[n(7)]
     #[serde(skip_serializing_if = "Clear::is_none")]
     #[schema(write_only)]
     pub password: Clear,
-    /// The secret of his second factor (RFC 6238), in base 32.
+    /// TOTP secret. The secret for two-factor authentication (RFC 6238), as 16 to 128 characters of base 32. If
+    /// omitted, an existing user keeps the secret.
     #[n(8)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub totp: Secret,
-    /// Which of its codes was used last, counted in half minutes since 1970: none counts twice.
+    /// The time step (30 s since the Unix epoch) of the last accepted TOTP code, so that no code is accepted twice.
     #[n(9)]
     #[serde(skip)]
     pub totp_used: u64,
-    /// The queues that a supervisor sees, with their agents; left out, all.
+    /// Supervised queues. For supervisors only: the queues that the user can see, with their agents. If empty, the
+    /// supervisor sees all queues. Example: `["support"]`.
     #[n(10, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub queues: Vec<String>,
 }
 
-/// What somebody may do, the least first.
+/// A role, from the fewest rights to the most.
+///
+/// - `user`: uses the browser phone, and sees the own extension's calls, CDRs and voicemail.
+/// - `supervisor`: also sees the tenant's calls and queues, hangs up calls and monitors agents.
+/// - `tenant_admin`: changes the tenant's configuration, except for its billing and limits.
+/// - `reseller`: administers each tenant that it sells to, and that tenant's account.
+/// - `operator`: has all rights.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum UserRole {
-    /// Has a phone, and sees what is his own.
+    /// Uses the browser phone, and sees the own extension's data.
     #[default]
     #[n(1)]
     User,
-    /// Sees his tenant at work, and hangs up.
+    /// Sees the tenant's calls and queues, and hangs up calls.
     #[n(2)]
     Supervisor,
-    /// Changes his tenant, but for what it pays and how much it may have.
+    /// Changes the tenant's configuration, except for its billing and limits.
     #[n(3)]
     TenantAdmin,
-    /// The same for each tenant that he sells to, and its account.
+    /// Administers each tenant that it sells to, and that tenant's account.
     #[n(4)]
     Reseller,
-    /// Everything.
+    /// Has all rights.
     #[n(5)]
     Operator,
 }
 
 impl UserRole {
-    /// Whether he is one of the provider's people.
+    /// Whether users with this role belong to the provider rather than to a tenant.
     pub fn is_of_provider(self) -> bool {
         self >= UserRole::Reseller
     }
@@ -109,7 +124,7 @@ impl Resource for User {
     const FIGURES: &'static [Figure] = &[
         Figure {
             name: "sessions",
-            what: "How many browsers he is logged in with.",
+            what: "Sessions. The number of browsers in which the user is logged in. Example: `1`.",
             count: |state, owner, email| {
                 let own = state.all_of::<Token>(owner).filter(|token| token.user == email && !token.once);
                 u32::try_from(own.filter(|token| token.is_good(state.time)).count()).unwrap_or(u32::MAX)
@@ -117,7 +132,7 @@ impl Resource for User {
         },
         Figure {
             name: "second_factors",
-            what: "1 when he needs a code beside his password.",
+            what: "Two-factor authentication. 1 if the login needs a TOTP code, else 0. Example: `1`.",
             count: |state, owner, email| {
                 state.find::<User>(owner, email).is_some_and(|user| !user.totp.is_none()).into()
             },
@@ -221,13 +236,14 @@ impl Resource for User {
         }
     }
 
-    /// Who got another password or phone logs in anew.
+    /// A new password or extension forces the user to log in again.
     fn ends_sessions(&self, now: &User) -> bool {
         (&self.password_hash, &self.extension) != (&now.password_hash, &now.extension)
     }
 }
 
-/// Whether this is a hash that nodes may be asked to compare a password with: checking one takes what it says, and anybody can have it checked.
+/// Whether `text` is an Argon2id PHC string with acceptable costs. The costs are bounded because a node pays them on
+/// every login attempt, and anyone can attempt a login.
 pub fn is_password_hash(text: &str) -> bool {
     let mut parts = text.split('$');
     let head = [parts.next(), parts.next(), parts.next()];
@@ -245,7 +261,7 @@ pub fn is_password_hash(text: &str) -> bool {
     is_fit && is_whole && costs.split(',').count() == 3
 }
 
-/// `ann@acme.example`, `acme.example`, `ann2026!`: what somebody guesses who knows the address.
+/// Whether the password is derived from the e-mail address, such as `ann@acme.example`, `acme.example` or `ann2026!`.
 fn is_of_address(password: &str, address: &str) -> bool {
     let plain = |text: &str| text.to_lowercase().chars().filter(|c| c.is_alphabetic()).collect::<String>();
     let (user, host) = address.split_once('@').unwrap_or_default();
@@ -254,7 +270,7 @@ fn is_of_address(password: &str, address: &str) -> bool {
 }
 
 impl State {
-    /// Where the phone of a session is: one of the provider's people says whose it is.
+    /// The tenant of a session's browser phone. For the provider's users, it is the user's `tenant`.
     pub fn home_of(&self, owner: TenantId, session: &Token) -> Option<TenantId> {
         if owner != TenantId::PROVIDER {
             return Some(owner);

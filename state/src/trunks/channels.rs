@@ -1,5 +1,5 @@
-//! Channels of carriers and of customers' telephone systems: the log counts their calls, so that calls at the same time at several nodes
-//! pass no limit.
+//! Channel limits of carrier trunks and customer PBXs. The state machine counts the calls, so concurrent calls at
+//! different nodes cannot exceed a limit.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,12 @@ use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::{FIRST_APPLY_VERSION, State};
 
-/// So long a PBX may have more calls than its channels.
+/// How long a PBX may use its burst channels.
 const BURST_MS: u64 = 15 * 60_000;
 
 impl State {
-    /// Whether all channels of a PBX are taken by other calls than this one. More than those are for a quarter of an hour, by the oldest call
-    /// that is one too many.
+    /// Whether all channels of a PBX are in use, not counting the call `but`. Burst channels are available for 15
+    /// minutes from the start of the oldest excess call.
     pub fn is_full(&self, tenant: TenantId, extension: &Extension, but: Option<CallId>) -> bool {
         let Some(pbx) = extension.pbx.as_deref() else { return false };
         let Some(channels) = pbx.channels.and_then(|channels| usize::try_from(channels).ok()) else {
@@ -36,7 +36,8 @@ impl State {
         is_long || since.len() >= usize::try_from(pbx.calls_max()).unwrap_or(usize::MAX)
     }
 
-    /// A call that goes to a carrier anew, or has come from one, has a channel there. Calls for help need none.
+    /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
+    /// exempt.
     pub(crate) fn has_trunks(&self, former: &Call, call: &Call, legs: &[LegRecord]) -> Result<(), Refusal> {
         if self.apply_version == FIRST_APPLY_VERSION {
             return Ok(());
@@ -47,7 +48,7 @@ impl State {
         };
         let out = call.ways_out().filter(is_new);
         let out = out.filter(|attempt| !self.is_emergency(call.tenant, &attempt.to.number));
-        // A leg that comes later was another call's, which had a channel for it.
+        // A leg that is added later comes from another call, which already had a channel for it.
         let came = legs.iter().filter(|_| former.legs.is_empty()).filter_map(LegRecord::trunk_in);
         let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
         for name in out.map(|attempt| attempt.trunk.as_str()).chain(came) {
@@ -61,7 +62,7 @@ impl State {
         Ok(())
     }
 
-    /// A call that rings a PBX anew has a channel there.
+    /// Checks that each PBX that the call starts to ring has a free channel.
     pub(crate) fn has_channels(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
         let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
         for attempt in new.filter(|attempt| attempt.end.is_none()) {
@@ -104,7 +105,7 @@ mod tests {
         assert!(matches!(rings(7), Err(Refusal::LimitReached { .. })));
     }
 
-    /// A carrier with two channels, and what the log says to calls that go there.
+    /// A state with a two-channel trunk, and a function that applies a command and returns its outcome.
     fn with_two_channels() -> (State, impl FnMut(&mut State, u64, Command) -> Outcome) {
         let mut state = started();
         state.apply_version = 2;
@@ -144,13 +145,13 @@ mod tests {
         let two = CallChange { attempts: vec![small(2), small(3)], ..CallChange::default() };
         assert_eq!(says(&mut state, 2, checkpoint(1, two)), full, "one is free, not two");
         assert!(says(&mut state, 3, create_paid(4, out(1, "large", "+4930123"))).is_ok());
-        // The carrier that was asked first failed.
+        // The first carrier failed.
         let turns = |to: &str| CallChange { attempts: vec![out(1, to, "+4930123")], ..CallChange::default() };
         assert!(says(&mut state, 4, checkpoint(4, turns("small"))).is_ok());
         assert_eq!(says(&mut state, 5, create_paid(7, small(1))), full);
         assert!(
             says(&mut state, 6, create_paid(10, out(1, "small", "999"))).is_ok(),
-            "help needs no channel"
+            "an emergency call needs no free channel"
         );
         assert!(says(&mut state, 7, end_call(10, CallChange::default())).is_ok());
         assert_eq!(says(&mut state, 8, create_paid(7, small(1))), full);

@@ -1,4 +1,5 @@
-//! Carriers that serve badly come after all others for a while. Then single calls probe whether they serve again.
+//! Trunk demotion, a circuit breaker for carriers. A trunk with poor quality (ASR, PDD, MOS, false answer supervision)
+//! ranks last for a while, and then single calls probe whether it has recovered.
 
 use crate::apply::Step;
 use crate::calls::{Attempt, Call};
@@ -8,24 +9,25 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 use crate::trunks::{Carried, Demotion, Service, Share, Shortcoming};
 
-/// Of fewer calls nothing is concluded.
+/// The minimum number of calls from which a measure is judged.
 const LEAST: u32 = 10;
-/// But of so many failures in a row, if the last was silence or 503: nodes avoid such a carrier, so it gets few calls.
+/// Consecutive failures that demote a trunk at once, if the last was a timeout or 503. Nodes avoid such a carrier, so
+/// it would be slow to reach [`MIN_SAMPLES`].
 const DOWN_AFTER: u32 = 3;
-/// So many probes bring a carrier back.
+/// Successful probes that restore a trunk.
 const PROBES: u32 = 3;
-/// While a probe is under way, the next one waits so long.
+/// The interval between probes while one is still in progress.
 const PROBE_MS: u64 = 10_000;
-/// So long the first time, and twice as long each time after that, but no longer than the last.
+/// The length of the first demotion. It doubles with each repeat, at most [`DOUBLED_MAX`] times.
 const FIRST_MS: u64 = 60_000;
 const DOUBLED_MAX: u32 = 5;
-/// Who served so long well begins anew.
+/// After this long without a demotion, the backoff starts over.
 const FORGIVEN_MS: u64 = 3_600_000;
-/// How much of a smoothed figure is the new one: one part of so many.
+/// The moving average gives a new sample the weight of one in this many.
 const SMOOTHED: u32 = 8;
 
 impl State {
-    /// Carriers that come after all others now, but for probes.
+    /// The trunks that are currently demoted. They rank last, except for probes.
     pub fn demoted(&self) -> impl Iterator<Item = (&str, Demotion)> {
         self.trunks
             .health
@@ -33,17 +35,18 @@ impl State {
             .filter_map(move |(trunk, service)| Some((trunk.as_str(), service.open_demotion()?)))
     }
 
-    /// How a carrier served lately.
+    /// A trunk's recent call quality.
     pub fn service(&self, trunk: &str) -> Service {
         self.trunks.health.get(trunk).copied().unwrap_or_default()
     }
 
-    /// Why a carrier comes after all others for the next call. `None`: it serves well, or that call probes it.
+    /// The demotion that makes a trunk rank last for the next call. `None` if the trunk is healthy, or if that call is
+    /// a probe.
     pub fn demotion_of(&self, trunk: &str, now: ClusterTime) -> Option<Demotion> {
         self.trunks.health.get(trunk)?.open_demotion().filter(|one| now < one.until.max(one.next_probe))
     }
 
-    /// Counts what a change says of carriers.
+    /// Updates trunk health with the carrier responses that are new in this version of the call.
     pub(crate) fn hear_of_carriers(&mut self, step: &mut Step<'_>, call: &Call) {
         for attempt in call.attempts.values() {
             let former =
@@ -67,7 +70,7 @@ impl State {
         }
     }
 
-    /// Counts how an attempt ended at the carrier that took it.
+    /// Updates the health of the trunk that accepted an attempt, when the attempt ends.
     pub(crate) fn hear_of_the_end(&mut self, step: &mut Step<'_>, attempt: &Attempt) {
         let Some(carried) = attempt.carriers.last().filter(|last| last.rang_ms.is_some()) else { return };
         let now = step.now;
@@ -77,7 +80,7 @@ impl State {
             if let Some((answer, least)) = attempt.answer.zip(expected.answers_after) {
                 service.plausible.add(answer.since_ms(attempt.start) >= least.0);
             }
-            // A call without sound has no score.
+            // A call without audio has no MOS.
             if let Some(quality) = attempt.quality.filter(|quality| quality.mos_x100 > 0) {
                 let mos = smoothed(service.mos_x100.into(), quality.mos_x100.into());
                 service.mos_x100 = u16::try_from(mos).unwrap_or(u16::MAX);
@@ -96,7 +99,7 @@ impl State {
         let Some(expected) = expected else { return };
         let mut service = self.service(trunk);
         let demotion = service.open_demotion();
-        // Calls that others left to it are no probes.
+        // Calls that failed over to the trunk during its demotion are not probes.
         if demotion.is_some_and(|demotion| attempt.start < demotion.until) {
             return;
         }
@@ -125,7 +128,7 @@ impl State {
         }
     }
 
-    /// One that is gone is forgotten.
+    /// Drops the health record of a removed trunk.
     pub(crate) fn forget_carrier(&mut self, trunk: &str) {
         self.trunks.health.remove(trunk);
     }
@@ -149,7 +152,7 @@ impl Service {
         self.demotion.iter_mut().filter(|one| !one.is_over).for_each(|one| one.next_probe = next);
     }
 
-    /// A figure counts once it is made of `least` calls.
+    /// The first threshold that the trunk misses. A measure counts only once it covers `min_samples` calls.
     fn shortcoming(&self, expected: &Expected, least: u32) -> Option<Shortcoming> {
         let is_below = |share: Share, percent: u32| share.count >= least && share.percent() < percent;
         let knows_ringing = self.taken.count >= least;
@@ -185,12 +188,12 @@ mod tests {
     use crate::config::ConfigChange;
     use crate::fixture::*;
 
-    /// A call that this carrier takes or refuses, and how it ended.
+    /// Runs a call that the carrier accepts or refuses, and returns the names of the trunk events.
     fn call(state: &mut State, at: u64, id: u64, refused: Option<u16>) -> Vec<&'static str> {
         ended(state, (at, at), id, refused)
     }
 
-    /// The same with its start and its answer.
+    /// Like [`call`], with separate start and answer times.
     fn ended(state: &mut State, (start, at): (u64, u64), id: u64, refused: Option<u16>) -> Vec<&'static str> {
         let answer = refused.is_none().then_some(ClusterTime(at));
         let mut one = Attempt { trunk: "first".into(), start: ClusterTime(start), answer, ..attempt(1) };
@@ -230,7 +233,7 @@ mod tests {
         assert_eq!(
             calls(&mut state, 20..23, (90_000, 100)),
             ["trunk.demoted"],
-            "to take calls is not enough"
+            "accepting calls is not enough to be restored"
         );
         assert_eq!(calls(&mut state, 23..26, (300_000, 4_000)), ["trunk.restored"]);
     }
@@ -243,11 +246,11 @@ mod tests {
         assert_eq!(told, ["trunk.demoted"]);
         let is_last = |state: &State, at| state.demotion_of("first", ClusterTime(at)).is_some();
         assert!(is_last(&state, 79_999) && !is_last(&state, 80_000));
-        // What others left to it changes nothing.
+        // A call that fails over to the trunk during its demotion changes nothing.
         assert!(call(&mut state, 60_000, 30, None).is_empty() && is_last(&state, 79_999));
 
         assert_eq!(call(&mut state, 81_000, 31, refused), ["trunk.demoted"]);
-        assert!(is_last(&state, 200_999) && !is_last(&state, 201_000), "twice as long");
+        assert!(is_last(&state, 200_999) && !is_last(&state, 201_000), "the demotion time doubles");
         assert_eq!(state.demoted().count(), 1);
         assert!((40..42).all(|id| call(&mut state, 202_000, id, None).is_empty()));
         assert_eq!(call(&mut state, 202_000, 32, None), ["trunk.restored"]);

@@ -1,4 +1,4 @@
-//! How carriers serve.
+//! Trunk health: how carriers responded to recent calls (ASR, PDD, MOS), and the demotion record.
 
 use serde::Serialize;
 use tandem_encoding::Record;
@@ -6,29 +6,28 @@ use tandem_encoding::Record;
 use crate::calls::{Attempt, Call, LegDirection, LegRecord};
 use crate::ids::ClusterTime;
 
-/// How a carrier took an attempt.
+/// One carrier's response to an attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Carried {
-    /// Its name.
     #[n(1)]
     pub trunk: String,
-    /// How long it was until something was heard of the callee: ringing, an answer, a refusal.
+    /// The post-dial delay (PDD): the time until the callee rang, answered or rejected the call.
     #[n(2)]
     pub rang_ms: Option<u32>,
-    /// The SIP status by which it did not take the call; 408: it said nothing.
+    /// The SIP status with which the carrier refused the call; 408 if it did not respond.
     #[n(3)]
     pub refused: Option<u16>,
 }
 
 impl Carried {
-    /// Whether it is known by now if it took the call.
+    /// Whether the carrier has accepted or refused the call yet.
     pub(crate) fn is_decided(&self) -> bool {
         self.rang_ms.is_some() || self.refused.is_some()
     }
 }
 
 impl Attempt {
-    /// What is known of the carrier that is asked now.
+    /// The response record of the trunk that is being tried, created if necessary.
     pub fn carrier(&mut self) -> Option<&mut Carried> {
         if self.trunk.is_empty() {
             return None;
@@ -41,61 +40,61 @@ impl Attempt {
 }
 
 impl Call {
-    /// Its attempts that lead to outside and are not over.
+    /// The call's outbound PSTN attempts that have not ended.
     pub(crate) fn ways_out(&self) -> impl Iterator<Item = &Attempt> {
         let open = self.attempts.values().filter(|attempt| attempt.end.is_none());
         open.filter(|attempt| attempt.is_outbound(self.direction))
     }
 
-    /// The trunk of each of those.
+    /// The trunk of each open outbound attempt.
     pub(crate) fn trunks_out(&self) -> impl Iterator<Item = &str> {
         self.ways_out().map(|attempt| attempt.trunk.as_str())
     }
 }
 
 impl LegRecord {
-    /// The trunk by which a caller comes from outside.
+    /// The trunk on which this leg arrived, if it is an inbound PSTN leg.
     pub(crate) fn trunk_in(&self) -> Option<&str> {
         (self.direction == LegDirection::In && !self.trunk.is_empty()).then_some(&self.trunk)
     }
 }
 
-/// How a carrier served lately.
+/// A trunk's call quality over its recent calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Service {
-    /// How many calls it took, of those that it was asked for.
+    /// Calls that the carrier accepted, of those sent to it.
     #[n(1)]
     pub taken: Share,
-    /// How many were answered.
+    /// Calls that were answered, of those accepted (ASR).
     #[n(2)]
     pub answered: Share,
-    /// How long it was until something was heard of the callee, smoothed.
+    /// The moving average of the post-dial delay (PDD).
     #[n(3)]
     pub rang_ms: u32,
-    /// Mean opinion score times 100, smoothed; 0: not known.
+    /// The moving average of the MOS times 100, or 0 if unknown.
     #[n(4)]
     pub mos_x100: u16,
-    /// The last time that it was put behind the others.
+    /// The most recent demotion.
     #[n(5)]
     pub demotion: Option<Demotion>,
-    /// Of its answers, how many came late enough to be a person's.
+    /// Answers that came late enough to be genuine, for detecting false answer supervision.
     #[n(6)]
     pub plausible: Share,
 }
 
-/// Of the latest cases, which ones were good.
+/// A sliding window of the latest successes and failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub struct Share {
-    /// The latest case is the lowest bit.
+    /// One bit for each sample, set for a success. The newest sample is the lowest bit.
     #[n(1)]
     pub good: u32,
-    /// How many there are, up to [`Share::MOST`].
+    /// The number of samples, up to [`SuccessWindow::SIZE`].
     #[n(2)]
     pub count: u32,
 }
 
 impl Share {
-    /// Older cases are forgotten.
+    /// Older samples are dropped.
     pub const MOST: u32 = 20;
 
     pub(crate) fn add(&mut self, is_good: bool) {
@@ -103,65 +102,63 @@ impl Share {
         self.count = (self.count + 1).min(Share::MOST);
     }
 
-    /// The share of the good ones; all are good while there are none.
+    /// The percentage of successes, or 100 if there are no samples.
     pub fn percent(&self) -> u32 {
         (self.good.count_ones() * 100).checked_div(self.count).unwrap_or(100)
     }
 }
 
-/// A carrier is put behind the others.
+/// A period in which a trunk ranks after all others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Demotion {
-    /// Why.
     #[n(1)]
     pub why: Shortcoming,
-    /// When it began.
     #[n(2)]
     pub since: ClusterTime,
-    /// From then on single calls probe it.
+    /// When probing starts.
     #[n(3)]
     pub until: ClusterTime,
-    /// How many there were before it in a row.
+    /// The number of consecutive demotions before this one.
     #[n(4)]
     pub former: u32,
-    /// It has passed its probes.
+    /// Whether the trunk has passed its probes and is restored.
     #[n(5)]
     pub is_over: bool,
-    /// A probe is under way, and the next one waits until then.
+    /// The earliest time for the next probe, while one is in progress.
     #[n(6)]
     pub next_probe: ClusterTime,
 }
 
-/// What a carrier lacks.
+/// Why a trunk was demoted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Shortcoming {
-    /// It takes fewer than half of the calls.
+    /// It accepts fewer than half of its calls.
     #[n(1)]
     FewTaken,
-    /// Fewer are answered than its trunk says.
+    /// Its ASR is below `expected.answered_percent`.
     #[n(2)]
     FewAnswered,
-    /// Callees ring later than its trunk says.
+    /// Its PDD is above `expected.rings_within`.
     #[n(3)]
     SlowToRing,
-    /// The sound is worse than its trunk says.
+    /// Its MOS is below `expected.mos_x100`.
     #[n(4)]
     PoorSound,
-    /// Most answers come sooner than its trunk says (false answer supervision).
+    /// Most answers come sooner than `expected.answers_after` (false answer supervision).
     #[n(5)]
     FalseAnswers,
 }
 
 impl Shortcoming {
-    /// For people, behind the carrier's name.
+    /// A phrase for messages, to follow the trunk's name.
     pub fn words(self) -> &'static str {
         match self {
-            Shortcoming::FewTaken => "takes few calls",
-            Shortcoming::FewAnswered => "has few answers",
-            Shortcoming::SlowToRing => "is slow to ring",
-            Shortcoming::PoorSound => "sounds bad",
-            Shortcoming::FalseAnswers => "answers sooner than people do",
+            Shortcoming::FewTaken => "accepts too few calls",
+            Shortcoming::FewAnswered => "has a low answer rate (ASR)",
+            Shortcoming::SlowToRing => "has a high post-dial delay (PDD)",
+            Shortcoming::PoorSound => "has poor audio quality (MOS)",
+            Shortcoming::FalseAnswers => "answers too early (false answer supervision)",
         }
     }
 }

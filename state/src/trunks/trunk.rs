@@ -1,4 +1,5 @@
-//! Trunks: the provider's ways to carriers.
+//! The trunk resource: a SIP trunk to a PSTN carrier, with its routing prefixes, LCR settings, source IP ACL and
+//! quality thresholds.
 
 mod proxy;
 
@@ -21,96 +22,115 @@ use crate::config::{Edge, Figure, Kind, Reference, Resource, Unfit};
 use crate::registrations::Transport;
 use crate::tenants::device::Secret;
 
-/// A carrier, or another switch: calls to outside go there, and come from there.
+/// A SIP trunk to a PSTN carrier or another switch, for outbound and inbound calls. Trunks belong to the provider, and
+/// all tenants share them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Trunk {
-    /// Such as `carrier-a`: lower-case letters, digits and `-`.
+    /// Name. Identifies the trunk in the cluster and in CDRs. 1 to 63 lower-case letters, digits and `-`.
+    /// Example: `"carrier-a"`.
     #[n(1)]
     pub name: String,
-    /// Where it listens: `sip:HOST`, with `:PORT` and `;transport=udp`, `tcp` or `tls` where that is said. A name is looked up as RFC 3263 has
-    /// it, and its addresses are tried in their order.
+    /// Proxy. The carrier's SIP address: `sip:HOST`, with an optional `:PORT` and `;transport=udp`, `tcp` or `tls`, or
+    /// `sips:HOST`. Tandem resolves a host name by RFC 3263, and tries its addresses in order.
+    /// Example: `"sip:sip.example.com;transport=tcp"`.
     #[n(2)]
     pub proxy: String,
-    /// By which this switch proves itself there; left out where its address is enough.
+    /// Credentials. The user name and password for digest authentication and trunk registration. Omit them if the
+    /// carrier authenticates by IP address.
     #[n(3)]
     pub auth: Option<Login>,
-    /// Whose calls are taken as this carrier's, by their source: addresses, or networks such as `192.0.2.0/24`.
+    /// Source addresses. IP addresses or CIDR networks whose inbound calls are accepted as this trunk's. The source
+    /// address alone authenticates a call, so list only the carrier's hosts. A network can be at most as wide as /8
+    /// (IPv4) or /16 (IPv6). Example: `["192.0.2.0/28"]`.
     #[n(4)]
     #[schema(value_type = Vec<String>)]
     pub from: Vec<Network>,
-    /// What may be sent to it: numbers that begin so, such as `+44`. Of trunks with a `rate_deck` the cheapest is tried
-    /// first; else the one with the longest prefix, and then the one whose name comes first. None: it only brings calls.
+    /// Outbound prefixes. The E.164 prefixes of the numbers that the trunk takes; `+` matches all. Among trunks with a
+    /// `rate_deck`, the cheapest is tried first. Otherwise the longest prefix wins, and then the name that sorts first.
+    /// If empty, the trunk is inbound only. Example: `["+44"]`.
     #[n(5)]
     pub prefixes: Vec<String>,
-    /// Calls at once that it carries at most, both ways together; an emergency call counts and is never refused for it. The next trunk takes what is more.
+    /// Channels. The maximum number of concurrent calls, inbound and outbound together, cluster-wide. Further outbound
+    /// calls overflow to the next trunk. Emergency calls count, but are never refused. If omitted, there is no limit.
+    /// Example: `200`.
     #[n(6)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub channels: Option<u32>,
-    /// It is asked by OPTIONS so often whether it is there, such as `30s`. An address that does not answer is tried after all others until it does.
+    /// OPTIONS ping interval. How often Tandem sends OPTIONS to the carrier, as a duration from `5s` to `1h`. An
+    /// address that does not respond is tried last until it responds again. If omitted, Tandem sends no pings.
+    /// Example: `"30s"`.
     #[n(7)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub options_ping: Option<Span>,
-    /// Whom it shows when a call is led on to outside: `own`, the number of whoever leads it on, or `caller`, who called first, for carriers that take numbers
-    /// that are not the customer's: it is told in `Diversion` who leads him on.
+    /// Forwarded caller ID. The number that a call forwarded to the PSTN presents: that of the forwarding party, or
+    /// that of the original caller.
     #[n(8)]
     pub shows: Shows,
-    /// What calls by it cost the provider. Of carriers that take a number the cheapest one is tried first; one whose list has no price
-    /// for it is not tried.
+    /// Rate deck. The name of the rate deck with the carrier's prices, for least-cost routing (LCR). The cheapest trunk
+    /// is tried first, and a trunk whose deck has no rate for the number is skipped. If empty, the trunk is ranked by
+    /// `prefixes`. Example: `"carrier-a"`.
     #[n(9, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rate_deck: String,
-    /// What it has to do over its last calls to keep its place. One that does less, or takes fewer than half of the calls, comes after all
-    /// others for a minute, or longer where that goes on.
+    /// Quality thresholds. A trunk whose recent calls miss a threshold, or that accepts fewer than half of them, is
+    /// demoted: it ranks last for one minute, and for longer each time that this repeats.
     #[n(10, since = 2)]
     #[serde(skip_serializing_if = "Expected::is_nothing")]
     pub expected: Expected,
-    /// Codecs that may be used there, such as `[PCMA, PCMU]`, the preferred one first; all when left out.
+    /// Codecs. Up to 16 codecs that are allowed on the trunk, in order of preference. Tandem transcodes for a phone
+    /// that has none of them. If empty, all codecs are allowed. Example: `["PCMA","PCMU"]`.
     #[n(11, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub codecs: Vec<String>,
-    /// Headers that calls to it carry beside the usual ones, by their names.
+    /// Custom headers. Up to 16 extra SIP headers for outbound INVITEs, by header name. Headers that Tandem writes
+    /// itself, such as `From` and `Via`, are not allowed. Example: `{"X-Account":"4711"}`.
     #[n(12, since = 2)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
-    /// What stands before the digits of the number that is called: `+` when left out, and `""` for a carrier that wants the digits alone.
+    /// Number prefix. The text before the digits of the called E.164 number, such as `00` or a tech prefix: up to 16
+    /// digits, `+`, `#` and `*`. An empty string sends the digits alone. If omitted, the prefix is `+`.
+    /// Example: `"1234#"`.
     #[n(13, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub number_prefix: Option<String>,
-    /// Trunks that are as good and cost as much share their calls by their weights; one without a weight comes after them.
+    /// Weight. Trunks of equal rank and cost share calls in proportion to their weights, which must be at least 1. If
+    /// omitted, the trunk is tried after the weighted ones. Example: `3`.
     #[n(14, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub weight: Option<u32>,
-    /// When it gets calls, by the clock of the tenant who makes them, such as `{open: ["Mon-Fri 08:00-18:00"]}`; always when left out.
+    /// Active hours. When the trunk takes outbound calls, in the time zone of the calling tenant. If omitted, it takes
+    /// them at all times.
     #[n(15, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hours: Option<Schedule>,
-    /// Sound is encrypted there (SRTP with keys by SDES, RFC 4568). It needs `transport=tls`, or anybody could read the keys.
+    /// Use SRTP. Encrypts media with SRTP and SDES keys (RFC 4568). Every proxy must use TLS, because the keys are in
+    /// the SDP.
     #[n(16, since = 2)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub srtp: bool,
-    /// How numbers begin whose calls it brings, such as `+4420`, where several trunks have one address in `from`.
+    /// Inbound DID prefixes. If several trunks share a source address in `from`, an inbound call belongs to the trunk
+    /// with a prefix here that matches the called DID. Example: `["+4420"]`.
     #[n(17, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub brings: Vec<String>,
-    /// The country, such as `44`, of numbers that it writes without one: who calls, and who is called.
+    /// Country code. The calling code, without `+`, for inbound caller and called numbers that the carrier sends in
+    /// national format. Leave it empty if the carrier sends international numbers. Example: `"44"`.
     #[n(18, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub country: String,
-    /// Up to seven more places where it listens, each written as `proxy` is. They are tried in their order when that one fails.
+    /// Backup proxies. Up to seven more SIP addresses in the format of `proxy`. Tandem tries them in order when `proxy`
+    /// fails. Example: `["sip:backup.example.com"]`.
     #[n(19, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub backup_proxies: Vec<String>,
 }
 
-/// Proxies of a trunk beside its first.
 const BACKUP_PROXIES_MAX: usize = 7;
-/// Codecs that a trunk names.
 const CODECS_MAX: usize = 16;
-/// Headers that a trunk adds.
 const HEADERS_MAX: usize = 16;
-/// Headers that say what the call is, and that nobody else may write.
+/// Headers that Tandem writes itself, and that `headers` must not set.
 const OWN_HEADERS: [&str; 27] = [
     "Via",
     "v",
@@ -141,24 +161,29 @@ const OWN_HEADERS: [&str; 27] = [
     "x",
 ];
 
-/// What is expected of a carrier; what is left out is not.
+/// The quality thresholds of a trunk. Tandem demotes a trunk whose recent calls miss one of them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Expected {
-    /// Of 100 calls so many are answered.
+    /// Minimum answer rate. The lowest acceptable answer-seizure ratio (ASR), in percent from 0 to 100. If omitted, it
+    /// is not checked. Example: `30`.
     #[n(1)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered_percent: Option<u32>,
-    /// Callees ring so soon, such as `8s`.
+    /// Maximum post-dial delay. The longest acceptable average time until the callee rings (PDD), as a duration. If
+    /// omitted, it is not checked. Example: `"8s"`.
     #[n(2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub rings_within: Option<Span>,
-    /// The sound is as good as that, as CDRs have it: `350` is fair.
+    /// Minimum MOS. The lowest acceptable average mean opinion score times 100, as in CDRs, up to 450; 350 is fair. If
+    /// omitted, it is not checked. Example: `350`.
     #[n(3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mos_x100: Option<u16>,
-    /// Most answers come no sooner than this, such as `1s`: a carrier that answers before the callee does charges for ringing.
+    /// Minimum time to answer. Detects false answer supervision (FAS), in which a carrier answers before the callee
+    /// does and charges for the ringing. The trunk is demoted if most answers come sooner than this duration. If
+    /// omitted, it is not checked. Example: `"1s"`.
     #[n(4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
@@ -171,26 +196,30 @@ impl Expected {
     }
 }
 
-/// See [`Trunk::shows`].
+/// The caller ID of a call that is forwarded to the PSTN.
+///
+/// - `own`: the number of the extension or call flow that forwards the call.
+/// - `caller`: the original caller's number, with the forwarding party in `Diversion` and `History-Info`. The carrier
+///   must accept numbers that are not the customer's.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Shows {
-    /// Whoever leads the call on, and pays for it.
+    /// The party that forwards the call and pays for it.
     #[default]
     #[n(1)]
     Own,
-    /// Who called first.
+    /// The original caller.
     #[n(2)]
     Caller,
 }
 
-/// Addresses that begin with the same bits.
+/// An IP network in CIDR notation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Network {
-    /// The first of them.
+    /// The network address.
     #[n(1)]
     pub address: IpAddr,
-    /// How many bits are the same.
+    /// The prefix length.
     #[n(2)]
     pub bits: u8,
 }
@@ -201,32 +230,32 @@ impl Resource for Trunk {
     const FIGURES: &'static [Figure] = &[
         Figure {
             name: "calls",
-            what: "How many calls it carries.",
+            what: "Active calls. The number of calls on the trunk, inbound and outbound. Example: `42`.",
             count: |state, _, name| state.trunks.channels_in_use.get(name).copied().unwrap_or(0),
         },
         Figure {
             name: "taken_percent",
-            what: "Of the last 20 calls that it was asked for, how many it took.",
+            what: "Acceptance rate. The percentage of the last 20 calls that the carrier accepted. Example: `95`.",
             count: |state, _, name| state.service(name).taken.percent(),
         },
         Figure {
             name: "answered_percent",
-            what: "Of the last 20 that it took, how many were answered; 100 before the first.",
+            what: "Answer rate. The ASR of the last 20 accepted calls, in percent; 100 before any. Example: `60`.",
             count: |state, _, name| state.service(name).answered.percent(),
         },
         Figure {
             name: "rings_after_ms",
-            what: "How long it lately took until something was heard of the callee.",
+            what: "Post-dial delay. The recent average time until the callee rings, in ms. Example: `1800`.",
             count: |state, _, name| state.service(name).rang_ms,
         },
         Figure {
             name: "mos_x100",
-            what: "How its last calls sounded: mean opinion score times 100; 0 when that is not known.",
+            what: "MOS. The recent average mean opinion score times 100, or 0 if unknown. Example: `410`.",
             count: |state, _, name| state.service(name).mos_x100.into(),
         },
         Figure {
             name: "demoted",
-            what: "1 while it comes after all other trunks, because it did less than is expected.",
+            what: "Demoted. 1 while the trunk ranks last because of poor quality, else 0. Example: `0`.",
             count: |state, _, name| state.service(name).open_demotion().is_some().into(),
         },
     ];
@@ -289,14 +318,14 @@ impl Resource for Trunk {
 }
 
 impl Trunk {
-    /// Where it listens, in the order in which that is tried.
+    /// The primary and backup proxies, in the order in which they are tried.
     pub fn proxies(&self) -> impl Iterator<Item = Proxy<'_>> {
         std::iter::once(&self.proxy)
             .chain(&self.backup_proxies)
             .filter_map(|one| Proxy::read("proxy", one).ok())
     }
 
-    /// Whether what is said of codecs, headers and numbers can be said.
+    /// Validates the country, codecs, headers, number prefix, weight, hours and SRTP settings.
     fn check_rules(&self) -> Result<(), Unfit> {
         let is_token = |text: &str| {
             (1..=NAME_MAX).contains(&text.len())
@@ -343,22 +372,22 @@ impl Trunk {
         }
     }
 
-    /// Whether this switch registers there.
+    /// Whether Tandem registers with the carrier.
     pub fn registers(&self) -> bool {
         self.auth.as_ref().is_some_and(|auth| auth.register)
     }
 
-    /// How many characters of a number it is named for; `None`: it takes no such number.
+    /// The length of the longest outbound prefix that matches `number`, or `None` if the trunk does not take it.
     pub fn fits(&self, number: &str) -> Option<usize> {
         self.prefixes.iter().filter(|prefix| number.starts_with(prefix.as_str())).map(String::len).max()
     }
 
-    /// The same for a number that was called from outside.
+    /// The length of the longest inbound DID prefix that matches `number`.
     pub fn brings(&self, number: &str) -> Option<usize> {
         self.brings.iter().filter(|prefix| number.starts_with(prefix.as_str())).map(String::len).max()
     }
 
-    /// Whether calls from this address are this carrier's.
+    /// Whether `address` is in the trunk's source ACL.
     pub fn sends_from(&self, address: IpAddr) -> bool {
         self.from.iter().any(|network| network.has(address))
     }
@@ -370,7 +399,7 @@ fn is_prefix(text: &str) -> bool {
 }
 
 impl Network {
-    /// Whether this address is one of them.
+    /// Whether the network contains this address.
     pub fn has(&self, address: IpAddr) -> bool {
         match (self.address, address.to_canonical()) {
             (IpAddr::V4(own), IpAddr::V4(other)) => {
@@ -385,12 +414,13 @@ impl Network {
         }
     }
 
-    /// More than the largest networks that one company has. `from` is all that proves who calls.
+    /// Whether the network is larger than any that one company owns. The source address is all that authenticates an
+    /// inbound call.
     fn is_wide(&self) -> bool {
         self.bits < if self.address.is_ipv4() { 8 } else { 16 }
     }
 
-    /// Whether no bit is set behind those that count.
+    /// Whether all host bits are zero.
     fn has_first(&self) -> bool {
         match self.address {
             IpAddr::V4(own) => own.to_bits().checked_shl(self.bits.into()).unwrap_or(0) == 0,

@@ -10,7 +10,7 @@ fn meets(moderates: bool) -> Program {
     Program { flow: "(room)".into(), path: vec![Step { id: "board".into(), kind }], recorded: 0, payer: None }
 }
 
-/// Somebody who comes into the room at this node.
+/// Creates a call on `node` that joins the conference.
 fn comes(id: u64, node: u64, moderates: bool) -> Command {
     let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
         unreachable!()
@@ -27,7 +27,7 @@ fn acme() -> State {
     state
 }
 
-/// What became of those who are there, as subscribers hear it.
+/// The conference events that were emitted, with their call IDs.
 fn told(applied: &Applied) -> Vec<(u128, RoomStep)> {
     assert!(applied.outcomes.iter().all(Result::is_ok), "{applied:?}");
     let told = applied.events.iter().filter_map(|event| match &event.kind {
@@ -53,7 +53,7 @@ fn who_is_in_a_room_is_muted_and_the_room_is_locked_for_as_long_as_they_are_ther
     run(&mut state, comes(2, 1, false));
     run(&mut state, comes(3, 1, true));
     let others = change(RoomChange::MuteOthers(CallId(1)));
-    assert_eq!(run(&mut state, others.clone()), [(2, RoomStep::Muted(true))], "who moderates is heard");
+    assert_eq!(run(&mut state, others.clone()), [(2, RoomStep::Muted(true))], "moderators are not muted");
     assert_eq!(run(&mut state, others), []);
     let heard = change(RoomChange::Mute { call: CallId(2), on: false });
     assert_eq!(run(&mut state, heard), [(2, RoomStep::Muted(false))]);

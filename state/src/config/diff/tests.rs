@@ -10,7 +10,7 @@ fn planned(state: &State, text: &str) -> Vec<String> {
     plan(&read(text), state, false, &Told).unwrap().lines
 }
 
-/// Applies a file and checks that it then has nothing to change.
+/// Applies a file, and checks that applying it again would change nothing.
 fn applied(state: &mut State, file: &WantedConfig, prune: bool) -> Vec<String> {
     let plan_of = plan(file, state, prune, &Told).unwrap();
     let changes = plan_of.changes.len();
@@ -77,7 +77,7 @@ fn what_is_removed_while_it_has_calls_up_is_named() {
     applied(&mut state, &read(ACME), false);
     run(&mut state, propose(1, 400, create_call(1)));
     let busy = |text: &str| plan(&read(text), &state, true, &Told).unwrap().busy;
-    // A call from 101 to 102 is up.
+    // A call from 101 to 102 is active.
     let of_extensions = |kept: &str| {
         busy(&format!(r#"{{"tenants": [{{"name": "acme", "extensions": [{kept}], "numbers": []}}]}}"#))
     };
@@ -96,7 +96,7 @@ fn what_is_left_out_is_untouched_and_a_limit_left_out_is_none() {
     assert_eq!(planned(&state, r#"{"tenants": []}"#), [""; 0]);
     assert_eq!(planned(&state, r#"{}"#), [""; 0]);
     let file = read(r#"{"tenants": [{"name": "acme", "limits": {"registrations": 5}}]}"#);
-    assert_eq!(applied(&mut state, &file, false), ["~ tenant acme limits (now without calls)"]);
+    assert_eq!(applied(&mut state, &file, false), ["~ tenant acme limits (removes calls)"]);
     let limits = Limits { registrations: Some(5), ..Limits::default() };
     assert_eq!(state.tenant_by_name("acme").unwrap().1.limits, limits);
 }
@@ -133,7 +133,7 @@ fn a_desk_phone_gets_a_password_for_a_new_domain_and_keeps_its_former_one_for_a_
     let moved = r#"{"tenants": [{"name": "acme", "domain": "new.example"}]}"#;
     let lines = applied(&mut state, &read(moved), false);
     assert!(
-        lines.contains(&"~ device acme/001565aabbcc (its password is for the new domain)".to_owned()),
+        lines.contains(&"~ device acme/001565aabbcc (new SIP password for the new domain)".to_owned()),
         "{lines:?}"
     );
     let now = state.find::<Device>(acme, "001565aabbcc").unwrap();
@@ -146,7 +146,7 @@ fn a_new_domain_says_whose_passwords_are_void() {
         r#"{"tenants": [{"name": "acme", "domain": "new.example", "extensions": [{"number": "101", "password": "pppppppp-1"}]}]}"#,
     );
     let lines = plan(&file, &started(), false, &Told).unwrap().lines;
-    assert_eq!(lines[0], "~ tenant acme domain; 1 extensions need new passwords");
+    assert_eq!(lines[0], "~ tenant acme domain; extensions that need a new password: 1");
 }
 
 #[test]
@@ -194,11 +194,11 @@ fn prune_removes_tenants_that_a_given_list_leaves_out() {
 fn what_can_not_be_applied_is_named() {
     let state = started();
     let error = |text: &str| plan(&read(text), &state, false, &Told).unwrap_err().to_string();
-    assert_eq!(error(r#"{"tenants": [{"name": "a"}, {"name": "a"}]}"#), "tenants.a: is there twice");
+    assert_eq!(error(r#"{"tenants": [{"name": "a"}, {"name": "a"}]}"#), "tenants.a: is listed twice");
     let of_extensions =
         |fields: &str| format!(r#"{{"tenants": [{{"name": "acme", "extensions": [{fields}]}}]}}"#);
     let twice = of_extensions(r#"{"number": "101"}, {"number": "101"}"#);
-    assert_eq!(error(&twice), "tenants.acme.extensions.101: is there twice");
+    assert_eq!(error(&twice), "tenants.acme.extensions.101: is listed twice");
     let unfit = plan(&read(&of_extensions(r#"{"number": "9"}"#)), &state, false, &Told).unwrap();
     let refused = state.check_changes(unfit.changes.iter()).unwrap_err().to_string();
     assert_eq!(refused, "extension acme/9 password: is missing");

@@ -17,7 +17,7 @@ fn queue(agents: &[&str]) -> Queue {
     }
 }
 
-/// Acme, whose queue these serve who are registered.
+/// A state in which tenant acme has this queue, with all its agents registered.
 fn served(queue: Queue) -> State {
     let mut state = started();
     state.apply_version = 2;
@@ -45,7 +45,7 @@ fn dials() -> Program {
     Program { flow: String::new(), path: vec![Step { id: "dial".into(), kind }], recorded: 0, payer: None }
 }
 
-/// A caller from outside who comes into the queue.
+/// Creates an inbound call that joins the queue.
 fn caller(id: u64) -> Command {
     let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
         unreachable!()
@@ -54,7 +54,7 @@ fn caller(id: u64) -> Command {
     Command::CreateCall { node_epoch, call, invite }
 }
 
-/// His call is with this agent.
+/// Connects the call to this agent.
 fn answered(id: u128, by: &str, now: u64) -> Command {
     let leg = LegRecord { party: party(by), ..leg(2_000 + id, id) };
     let attempt = Attempt { to: party(by), answer: Some(ClusterTime(now)), ..attempt(2) };
@@ -66,7 +66,7 @@ fn in_vain(id: u128, count: u32) -> Command {
     checkpoint(id, CallChange { program: Some(waits(count)), ..CallChange::default() })
 }
 
-/// What became of callers, as subscribers hear it: `3 offered to 101`.
+/// The queue events as text, such as `3 offered to 101`.
 fn told(applied: &Applied) -> Vec<String> {
     assert!(applied.outcomes.iter().all(Result::is_ok), "{applied:?}");
     let told = applied.events.iter().filter_map(|event| match &event.kind {
@@ -117,7 +117,7 @@ fn callers_are_served_in_order_by_whoever_is_idle_longest() {
     assert_eq!(state(&run, "101"), AgentState::Talking);
     assert_eq!(run.at(9_000, end_call(12, CallChange::default())), ["12 served by 102"]);
     assert_eq!(state(&run, "102"), AgentState::WrapUp);
-    assert_eq!(run.at(18_900, Command::Tick), [] as [&str; 0], "he rests for 10 s");
+    assert_eq!(run.at(18_900, Command::Tick), [] as [&str; 0], "wrap-up lasts 10 s");
     assert_eq!(run.at(19_000, Command::Tick), ["13 offered to 102"]);
     assert_eq!(run.at(19_100, end_call(13, CallChange::default())), ["13 abandoned", "14 offered to 102"]);
     assert_eq!(run.0.waiting_in(TenantId(1), "support").len(), 1);
@@ -131,10 +131,10 @@ fn who_does_not_answer_is_left_alone_and_the_caller_keeps_his_place() {
     run.at(2_000, caller(13));
     assert_eq!(run.at(5_000, in_vain(11, 1)), ["11 missed by 101"]);
     assert_eq!(run.at(6_000, in_vain(12, 1)), ["12 missed by 102"]);
-    assert_eq!(run.at(15_000, Command::Tick), ["11 offered to 101"], "ten seconds later, and he first");
+    assert_eq!(run.at(15_000, Command::Tick), ["11 offered to 101"], "after 10 s, the first caller is offered again");
     assert_eq!(run.at(15_500, in_vain(11, 2)), ["11 missed by 101"]);
     assert_eq!(run.at(16_000, Command::Tick), ["11 offered to 102"]);
-    assert_eq!(run.at(35_000, Command::Tick), [] as [&str; 0], "the second time it is twice as long");
+    assert_eq!(run.at(35_000, Command::Tick), [] as [&str; 0], "the backoff doubles");
     assert_eq!(run.at(35_500, Command::Tick), ["12 offered to 101"]);
 }
 
@@ -143,7 +143,7 @@ fn who_is_lost_with_his_node_holds_nobody_up() {
     let mut run = Run::of(queue(&["101"]));
     run.at(2_000, caller(2));
     assert_eq!(run.at(2_000, caller(13)), ["13 joined"]);
-    // Its owner is lost before it was answered, and nobody could go on with it: who is left is next.
+    // The owner fails before the call is answered, so no node can take it over, and the next caller is offered.
     let end = Command::EndLease { node: NodeId(2), epoch: NodeEpoch(1), incarnation: Incarnation(1) };
     assert_eq!(run.at(3_000, end), ["2 abandoned", "13 offered to 101"]);
     let calls = run.0.waiting_in(TenantId(1), "support");
@@ -167,7 +167,7 @@ fn who_pauses_or_talks_is_offered_nobody() {
     let attend =
         |number: &str, absence| Command::Attend { tenant: TenantId(1), number: number.into(), absence };
     assert_eq!(run.at(2_000, attend("101", Some(Absence::Paused("lunch".into())))), [] as [&str; 0]);
-    // The other one calls a colleague.
+    // The other agent calls a colleague.
     let Command::CreateCall { node_epoch, mut call, invite } = create_call(5) else { unreachable!() };
     call.change.legs[0].party = party("102");
     run.at(2_000, Command::CreateCall { node_epoch, call, invite });
@@ -202,14 +202,14 @@ fn who_needs_a_skill_waits_for_it_and_lets_others_pass() {
         call.program.path[0].kind = StepKind::Named(Stand::Wait(stand));
         Command::CreateCall { node_epoch, call, invite }
     };
-    assert_eq!(run.at(2_000, needs(11, 4)), ["11 joined"], "nobody knows it so well");
+    assert_eq!(run.at(2_000, needs(11, 4)), ["11 joined"], "no agent has that level");
     assert_eq!(run.at(2_000, needs(12, 3)), ["12 joined", "12 offered to 102"]);
     assert_eq!(run.at(2_000, needs(13, 1)), ["13 joined"]);
-    assert_eq!(run.at(2_000, caller(14)), ["14 joined", "14 offered to 101"], "he needs none");
+    assert_eq!(run.at(2_000, caller(14)), ["14 joined", "14 offered to 101"], "this caller needs no skill");
     assert_eq!(run.at(2_100, end_call(12, CallChange::default())), ["12 abandoned", "13 offered to 102"]);
 }
 
-/// The call that the switch makes itself to this customer, who has answered.
+/// Originates the callback, and has the customer answer it.
 fn called_back(id: u64, appointment: &str, program: Program) -> Vec<Command> {
     let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
         unreachable!()
@@ -245,9 +245,9 @@ fn who_hangs_up_and_wants_to_be_called_back_keeps_his_place() {
     let id = Appointment::id_in_queue("support", 2);
     let told =
         |run: &Run| run.0.find::<Appointment>(TenantId(1), &id).map(|one| (one.told.is_some(), one.tries));
-    assert_eq!(told(&run), Some((false, 0)), "nobody has time");
+    assert_eq!(told(&run), Some((false, 0)), "no agent is available");
 
-    // The agent has time again: the customer's phone rings, and meanwhile the next one is served.
+    // The agent is free again: the callback starts, and the next caller is served meanwhile.
     assert_eq!(run.at(4_000, end_call(11, CallChange::default())), ["11 served by 101"]);
     assert_eq!(run.at(15_000, Command::Tick), ["13 offered to 101"]);
     assert_eq!(told(&run), Some((true, 0)));
@@ -259,7 +259,7 @@ fn who_hangs_up_and_wants_to_be_called_back_keeps_his_place() {
     assert_eq!(
         (queued.place, queued.since),
         (2, ClusterTime(16_000)),
-        "his old place, and his patience is new"
+        "the position is kept, and the wait time restarts"
     );
     run.at(16_100, answered(13, "101", 16_100));
     assert_eq!(run.at(17_000, end_call(13, CallChange::default())), ["13 served by 101"]);
@@ -280,7 +280,7 @@ fn who_does_not_answer_is_called_again_and_then_no_more() {
     let told = |run: &Run| run.0.find::<Appointment>(TenantId(1), &id).map(|one| (one.told, one.tries));
     run.at(10_000, attend_as(None));
     assert_eq!(told(&run), Some((Some(ClusterTime(10_000)), 0)));
-    // The node that was told has died since: another one is.
+    // The node that should place the call has died, so the callback is dispatched again.
     run.at(15_000, Command::Tick);
     assert_eq!(told(&run), Some((Some(ClusterTime(10_000)), 0)));
     run.at(21_000, Command::Tick);
@@ -294,7 +294,7 @@ fn who_does_not_answer_is_called_again_and_then_no_more() {
             run_at(&mut run.0, now, propose(1, 900 + nth, called_back(30, &id, waits(0))[0].clone()))
                 .outcomes[0]
                 .is_err(),
-            "nobody is called twice at once"
+            "a callback has one call at a time"
         );
         let ended = run.at(now + 30_000, end_call((20 + nth).into(), CallChange::default()));
         assert_eq!(ended.is_empty(), nth < 2, "{ended:?}");

@@ -7,7 +7,7 @@ use crate::*;
 
 const ALWAYS: &str = "101";
 
-/// Acme may record so much, and 101 always is.
+/// Tenant acme with this recording quota, and with 101 always recorded.
 fn acme(terms: RecordingTerms) -> State {
     let mut state = started();
     state.apply_version = 2;
@@ -18,7 +18,7 @@ fn acme(terms: RecordingTerms) -> State {
     state
 }
 
-/// Two who talk from now on.
+/// Connects two parties in the call.
 fn talk(id: u128, who: [&str; 2], first: u128) -> Command {
     let [one, other] = [(who[0], first), (who[1], first + 1)]
         .map(|(number, leg_id)| LegRecord { party: party(number), ..leg(leg_id, id) });
@@ -55,7 +55,7 @@ fn who_is_always_recorded_is_and_others_are_when_one_of_them_wants_it() {
     };
     run(&mut state, create_call(1));
     assert_eq!(told(&run(&mut state, talk(1, [ALWAYS, "102"], 2_000))), [started_tape(1)]);
-    assert_eq!(told(&run(&mut state, talk(1, [ALWAYS, "102"], 2_000))), [], "it goes on");
+    assert_eq!(told(&run(&mut state, talk(1, [ALWAYS, "102"], 2_000))), [], "the recording continues");
     assert_eq!(told(&run(&mut state, end_call(1, CallChange::default()))), [TapeStep::Stopped]);
     run(&mut state, create_call(3));
     assert_eq!(told(&run(&mut state, talk(3, ["102", "+441"], 3_000))), []);
@@ -63,7 +63,7 @@ fn who_is_always_recorded_is_and_others_are_when_one_of_them_wants_it() {
     assert_eq!(told(&run(&mut state, by(Some("102")))), [started_tape(3)]);
     assert_eq!(told(&run(&mut state, by(Some("102")))), [TapeStep::Stopped], "a pause");
     assert_eq!(told(&run(&mut state, by(None))), [started_tape(3)]);
-    assert!(run(&mut state, by(Some("+441"))).outcomes[0].is_err(), "nobody outside decides that");
+    assert!(run(&mut state, by(Some("+441"))).outcomes[0].is_err(), "an external party cannot control recording");
     assert_eq!(state.recordings.active.len(), 1);
 }
 
@@ -82,7 +82,7 @@ fn where_a_limit_is_reached_the_recording_is_refused_and_the_call_goes_on() {
     assert_eq!(told(&second), [refused("recordings at once")]);
     assert_eq!(told(&run_at(&mut state, 121_000, propose(1, 76, Command::Tick))), []);
     let used_up = told(&run_at(&mut state, 123_000, propose(1, 77, Command::Tick)));
-    assert_eq!(used_up, [TapeStep::Stopped, refused("recorded minutes")], "it does not go on for ever");
+    assert_eq!(used_up, [TapeStep::Stopped, refused("recorded minutes")], "the quota stops a running recording");
     run_at(&mut state, 200_000, propose(1, 78, end_call(1, CallChange::default())));
     let again = Command::Tape { call: CallId(3), by: None, on: Some(true) };
     assert_eq!(

@@ -1,23 +1,21 @@
-//! Where a carrier listens.
+//! Parses the SIP address of a trunk's proxy.
 
 use std::net::IpAddr;
 
 use super::Unfit;
 use crate::registrations::Transport;
 
-/// A proxy's address, read.
+/// A parsed proxy address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Proxy<'a> {
-    /// Name or address, without brackets.
+    /// A host name or IP address, without brackets.
     pub host: &'a str,
-    /// If it is said.
     pub port: Option<u16>,
-    /// If it is said.
     pub transport: Option<Transport>,
 }
 
 impl<'a> Proxy<'a> {
-    /// Reads what stands in this field of a trunk.
+    /// Parses the value of the trunk field `field`, which errors name.
     pub(super) fn read(field: &'static str, written: &'a str) -> Result<Proxy<'a>, Unfit> {
         let unfit = |why: &str| Unfit::new(field, why);
         if written.is_empty() {
@@ -41,7 +39,7 @@ impl<'a> Proxy<'a> {
         };
         let is_host = |b: u8| b.is_ascii_alphanumeric() || b"-._:".contains(&b);
         let is_address = host.parse::<IpAddr>().is_ok();
-        // No top-level domain is a number: 127.0.0.900 is an address that went wrong.
+        // No top-level domain is numeric, so 127.0.0.900 is a malformed IP address and not a host name.
         let is_number = |label: &str| label.bytes().all(|b| b.is_ascii_digit());
         let is_odd_address =
             !is_address && host.rsplit('.').find(|label| !label.is_empty()).is_none_or(is_number);
@@ -61,12 +59,12 @@ impl<'a> Proxy<'a> {
         }
     }
 
-    /// The host as it stands in a URI.
+    /// The host as written in a URI, with brackets around an IPv6 address.
     pub fn uri_host(&self) -> String {
         if self.host.contains(':') { format!("[{}]", self.host) } else { self.host.to_owned() }
     }
 
-    /// The address, where it is one.
+    /// The host as an IP address, if it is one.
     pub fn address(&self) -> Option<IpAddr> {
         self.host.parse().ok()
     }
