@@ -17,7 +17,7 @@ use crate::refusal;
 use crate::routing::Target;
 
 impl Call {
-    /// Holds back an attempt that is charged, or that needs a channel of a trunk with a limit.
+    /// Requires a reservation for an attempt that is charged, or that needs a channel of a trunk with a channel limit.
     pub(super) fn owe(&mut self, attempt: &Attempt) {
         let is_counted = |leg: &Leg| leg.is_counted && leg.party.number == attempt.to.number;
         if attempt.charge.is_some() || self.callees.iter().any(is_counted) {
@@ -90,7 +90,7 @@ impl Call {
         let at_full =
             self.credit.release(|id| self.callees.iter().any(|leg| leg.id == id && leg.is_by(full)));
         if at_full.is_empty() && self.create == Creation::Pending {
-            // The full trunk is the one that brought the call in.
+            // The full trunk is the one on which the call arrived.
             return false;
         }
         let mut unroutable = Vec::new();

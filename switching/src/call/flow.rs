@@ -1,5 +1,5 @@
-//! The program of a call that leads to a callflow: its caller hears the switch, and steps say what comes next, until a phone takes the
-//! call. What steps do is [`tandem_callflow`]'s; here their wishes are carried out.
+//! Runs a call flow (IVR) for a call: Tandem answers the caller and executes steps until a phone takes the call.
+//! [`tandem_callflow`] defines the steps. This file feeds them events and performs their actions.
 
 pub(super) mod position;
 pub(super) mod queue;
@@ -30,54 +30,54 @@ use crate::machine::Now;
 use crate::routing::caller_id::Identity;
 use position::Place;
 
-/// A callflow that runs.
+/// The state of a running call flow.
 #[derive(Debug, Clone)]
 pub(super) struct Running {
     pub(super) place: Place,
-    /// As whom the caller is shown to those that it rings.
+    /// The caller ID that is presented to the phones that the flow rings.
     pub(super) shown: Identity,
     pub(super) domain: String,
     pub(super) clip: Option<Clip>,
     clips: u32,
-    /// Whoever is rung now is asked first whether he takes the call.
+    /// The targets of the current dial need answer confirmation.
     asks: bool,
-    /// Meanwhile the caller hears ringing, or else what he heard before.
+    /// The caller hears ringback during the dial. Otherwise the previous audio continues.
     pub(super) is_ringing_heard: bool,
-    /// What became of him in a queue before he was answered.
+    /// A queue event that arrived before the caller was answered.
     pub(super) turn: Option<Turn>,
-    /// Where he meets others.
+    /// The caller's membership of a conference.
     pub(super) seat: Option<Seat>,
-    /// A fax is under way.
+    /// Set while a fax is in progress.
     pub(super) faxing: Option<Faxing>,
-    /// They are at this node.
+    /// The node that hosts the caller's conference, if it is not this one.
     pub(super) meets_at: Option<NodeId>,
-    /// When the caller was led on to a callflow first, of late, and how often since.
+    /// Loop detection: the start of the current window, and the jumps to other call flows in it.
     led: (u64, u32),
-    /// So many servers were asked.
+    /// The number of webhook requests made.
     pub(super) questions: u32,
-    /// The step is told then.
+    /// When the step's timer fires.
     wake_ms: Option<u64>,
-    /// The caller's phone knows where it is to hear us from.
+    /// The media session with the caller is established, so prompts can be played.
     pub(super) is_heard: bool,
-    /// The log does not know yet how far it has come.
+    /// The flow's progress has not been checkpointed yet.
     pub(super) is_news: bool,
-    /// Why nobody answered last.
+    /// Why the last dial failed.
     pub(super) cause: Option<Cause>,
-    /// What the caller says is recorded under this name.
+    /// The ID of the recording of the caller that is in progress.
     recording: Option<u128>,
-    /// So many recordings are finished.
+    /// The number of finished recordings.
     recorded: u32,
-    /// The caller's own messages that he has not come to yet, once they are known.
+    /// The caller's remaining voicemail messages, once they are loaded.
     messages: Option<VecDeque<String>>,
-    /// The one that he has come to.
+    /// The current voicemail message.
     message: Option<String>,
-    /// What the step is told next.
+    /// The next event for the step.
     event: Option<Event>,
-    /// Whose phone sent the call elsewhere last, and how often one did.
+    /// The party whose phone last redirected the call with a 3xx, and the number of redirects.
     pub(super) redirected: (Option<Party>, u32),
 }
 
-/// A caller's place in a room.
+/// How the caller takes part in a conference.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Seat {
     room: RoomId,
@@ -85,16 +85,16 @@ pub(super) struct Seat {
     chimes: bool,
 }
 
-/// What a message's sound is called in media plans, with its id behind.
+/// The prefix of a voicemail message's audio source name in media plans. The message ID follows.
 pub const MESSAGE: &str = "message ";
-/// Callflows that lead to each other do so no more often than this within the time.
+/// The most jumps between call flows within `JUMP_WINDOW_MS`.
 const LED_MAX: u32 = 10;
 const LED_MS: u64 = 10_000;
 
-/// The attempt of a callflow that has not answered: whoever it rings may be the first.
+/// The attempt number of a call flow that has not answered, so that a target that it rings can be attempt 1.
 pub(super) const UNNUMBERED: u32 = 0;
 
-/// What is heard while phones ring.
+/// The prompt name of the ringback tone.
 pub(super) const RINGING: &str = "ringing";
 
 impl Running {
@@ -127,18 +127,19 @@ impl Running {
         }
     }
 
-    /// For a caller who hears the switch already.
+    /// A flow for a caller whose media session is already established.
     pub(super) fn listening(place: Place, shown: Identity, domain: String) -> Running {
         Running { is_heard: true, ..Running::new(place, shown, domain) }
     }
 
-    /// Whether the party of this leg is asked first if he takes the call: so is everybody outside to whom a phone that a flow rings sends it.
+    /// Whether this leg needs answer confirmation. It also does if a phone that the flow rang redirected the call to
+    /// the PSTN.
     pub(super) fn is_asked(&self, leg: &Leg) -> bool {
         let is_sent_on = leg.line.is_some() && self.redirected.0.is_some() && !self.place.is_put_through();
         self.asks || (is_sent_on && self.is_heard)
     }
 
-    /// The caller is led on to another callflow. False when that has happened so often, and so fast, that nobody can have heard anything between.
+    /// Counts a jump to another call flow. Returns false if the jumps are so frequent that they must be a loop.
     pub(super) fn may_be_led_on(&mut self, now: Now) -> bool {
         let (first_ms, count) = self.led;
         let is_late = now.steady_ms.saturating_sub(first_ms) > LED_MS;
@@ -158,7 +159,7 @@ impl Running {
         self.domain
     }
 
-    /// As the log has it.
+    /// The flow's position as the replicated state stores it.
     pub(super) fn record(&self) -> state::Program {
         let Place { flow, progress, payer, .. } = &self.place;
         let kind = state::StepKind::Named(progress.stand().clone());
@@ -176,7 +177,7 @@ impl Running {
         self.event = Some(Event::Mail(self.message.is_some()));
     }
 
-    /// What of it the media session has to know.
+    /// The parts of the state that affect the media plan.
     fn media(&self) -> (Option<u32>, Option<u128>, Option<Seat>, bool) {
         (self.clip.as_ref().map(|clip| clip.id), self.recording, self.seat.clone(), self.faxing.is_some())
     }
@@ -189,7 +190,7 @@ impl Running {
 }
 
 impl Call {
-    /// Begins the callflow, or goes on with it where another node left it.
+    /// Starts the call flow, or resumes it at the previous owner's position.
     pub(super) fn enter_flow(&mut self, now: Now) {
         let said = self.outputs.len();
         self.put(Output::Listen(self.caller.id));
@@ -208,7 +209,8 @@ impl Call {
         self.is_told();
     }
 
-    /// Goes on with the step in which another node lost a caller who was answered: it begins anew. What rang there stops.
+    /// Resumes an answered caller's flow after a takeover. The current step restarts, and the legs that the previous
+    /// owner rang are cancelled.
     pub(super) fn go_on_in_flow(&mut self, now: Now, rang: Vec<(LegRecord, Way)>) {
         let Some(running) = &mut self.running else { return };
         running.is_news = true;
@@ -218,18 +220,18 @@ impl Call {
         self.run(now, Event::Began);
     }
 
-    /// The caller was answered, and hears the switch.
+    /// Whether the caller is answered and in a call flow.
     pub(super) fn is_served(&self) -> bool {
         let is_up = matches!(self.phase, Phase::Served { .. } | Phase::Dialling { .. });
         is_up && self.running.is_some() && self.caller.stage == Stage::Confirmed
     }
 
-    /// The caller was answered: by a phone, or by the switch.
+    /// Whether the caller is answered, by a phone or by Tandem.
     pub(super) fn is_up(&self) -> bool {
         matches!(self.phase, Phase::Talking { .. }) || self.is_served()
     }
 
-    /// Tells the step what happened, and carries out what it wishes.
+    /// Passes an event to the current step and performs the resulting actions.
     pub(super) fn run(&mut self, now: Now, event: Event) {
         let Some(running) = &mut self.running else { return };
         let before = running.media();
@@ -318,11 +320,11 @@ impl Call {
             Wish::Note => running.is_news = true,
             Wish::Enter { .. } => {
                 (running.wake_ms, running.seat, running.faxing, running.is_news) = (None, None, None, true);
-                // A phone that sent the call elsewhere does not pay for the next step.
+                // A phone that redirected the call does not pay for the next step.
                 running.redirected.0 = None;
                 self.caller.withdraw_t38();
             }
-            // Something else came of these.
+            // These have already been turned into other actions.
             Wish::Ask(..) | Wish::Say(_) | Wish::Keep(..) => {}
             Wish::End(_) => {
                 let unanswered = running.cause.unwrap_or(Cause::Declined);
@@ -332,7 +334,7 @@ impl Call {
         }
     }
 
-    /// The room where he meets others.
+    /// The caller's conference, if any.
     pub(super) fn room(&self) -> Option<&RoomId> {
         let running = self.running.as_deref().filter(|_| self.is_served())?;
         running.seat.as_ref().map(|seat| &seat.room)
@@ -340,7 +342,7 @@ impl Call {
 
     // ---- the caller ----
 
-    /// The switch itself answers, unless somebody has. The caller's 200 waits for the log.
+    /// Answers the caller locally, unless it is already answered. The 200 waits for the checkpoint to commit.
     pub(super) fn answer_here(&mut self, now: Now) {
         self.offer_switchover(now);
         if !matches!(self.caller.stage, Stage::Invited { .. }) || matches!(self.phase, Phase::Greeting { .. })
@@ -348,7 +350,7 @@ impl Call {
             return;
         }
         if self.summons.is_some() {
-            // Nobody is there to hear it.
+            // An originated call has no caller yet to play anything to.
             return self.finish(now, Cause::NoAnswer);
         }
         let accepts_t38 = self.accepts_t38();
@@ -364,7 +366,7 @@ impl Call {
         }
     }
 
-    /// The caller's phone knows where it is: now it hears what is played.
+    /// The media session with the caller is established: starts the playback.
     pub(super) fn is_listening(&mut self, now: Now) {
         let Some(running) = &mut self.running else { return };
         running.is_heard = true;
@@ -374,7 +376,7 @@ impl Call {
         self.set_media();
     }
 
-    /// The caller has acknowledged a 2xx of the switch's own; that may have been an offer.
+    /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
     pub(super) fn greeted(&mut self, now: Now, answer: Option<Arc<str>>) {
         if self.caller.media.remote.is_none() {
             if answer.is_none() {
@@ -388,7 +390,8 @@ impl Call {
         self.is_listening(now);
     }
 
-    /// A new offer of a caller who hears the switch, or of somebody whose sound it codes anew; or an INVITE that asks for one.
+    /// Answers a re-INVITE or UPDATE locally, for a caller in a call flow or for a transcoded leg. A re-INVITE without
+    /// SDP gets an offer.
     pub(super) fn offered_here(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
         let (product, is_invite) = (self.settings.product.clone(), *request.method() == Method::Invite);
         let accepts_t38 = self.accepts_t38();
@@ -412,7 +415,7 @@ impl Call {
         self.checkpoint(note);
     }
 
-    /// The plan of a caller who hears the switch.
+    /// The media plan of a caller in a call flow.
     pub(super) fn plan_of_flow(&self) -> Option<MediaPlan> {
         let running = self.running.as_deref().filter(|_| self.is_served())?;
         let end = EndPlan { payloads: self.caller.payloads(), ..self.caller.end_plan() };
@@ -421,12 +424,12 @@ impl Call {
             end: to,
             room: room.clone(),
             says: *says,
-            // What the switch says to him goes before.
+            // A prompt takes precedence over the conference audio.
             hears: if clip.is_some() { Hears::Nothing } else { Hears::All },
             chimes: *chimes,
             name: Some(Sound { name: super::NAME.to_owned(), samples: None }),
         });
-        // A machine speaks all the time.
+        // The fax modem sends continuously, so it needs no player for silence.
         let is_wired = running.faxing.is_some() && running.is_heard;
         let wired = is_wired.then(|| NodePlan::Wired { end: to, wire: None, t38: self.caller.t38() });
         let is_silent = seat.is_none() && wired.is_none();
@@ -448,7 +451,7 @@ impl Call {
         Some(MediaPlan { ends, nodes, watch_silence, ..MediaPlan::default() })
     }
 
-    /// Somebody pressed a key.
+    /// Routes a DTMF digit to answer confirmation, the call flow or the in-call feature codes.
     pub(super) fn pressed(&mut self, now: Now, end: EndId, digit: char) {
         if let Some(asked) = self.asked_at(end) {
             return self.asked_pressed(now, asked, digit);
@@ -463,7 +466,7 @@ impl Call {
         }
     }
 
-    /// All of a clip was heard.
+    /// A clip has played to its end.
     pub(super) fn played(&mut self, now: Now, clip: u32) {
         if self.announcement_played(clip) {
             return;
@@ -474,9 +477,9 @@ impl Call {
         }
     }
 
-    // ---- messages ----
+    // ---- voicemail retrieval ----
 
-    /// The caller's, if he is no stranger.
+    /// The caller's extension; `None` for a caller on a trunk.
     fn own_number(&self) -> Option<String> {
         Some(self.caller.party.number.clone()).filter(|_| self.caller.line.is_none())
     }
@@ -485,7 +488,8 @@ impl Call {
         let Some(running) = &mut self.running else { return };
         let is_deleted = match mail {
             Mail::Next if running.messages.is_none() => {
-                // Of who listens now, whoever called first. Nobody outside has a number here, whatever he shows.
+                // Use the current caller, who may not be the original one. A caller on a trunk has no mailbox, whatever
+                // its caller ID.
                 let of = self.own_number().unwrap_or_default();
                 return self.put(Request::ListVoicemail(of));
             }
@@ -498,7 +502,7 @@ impl Call {
         }
     }
 
-    /// The caller's own messages, new ones first.
+    /// Receives the IDs of the caller's voicemail messages, new ones first.
     pub(super) fn has_mail(&mut self, now: Now, messages: Vec<String>) {
         let Some(running) = self.running.as_mut().filter(|running| running.messages.is_none()) else {
             return;
@@ -512,7 +516,7 @@ impl Call {
 
     // ---- recordings ----
 
-    /// What the caller says from now on is kept for this extension.
+    /// Starts recording a voicemail message for this extension.
     fn record(&mut self, now: Now, extension: String) {
         let Some(running) = &mut self.running else { return };
         let (recording, number) = (self.id.0.wrapping_add(running.recorded.into()), running.recorded);
@@ -531,7 +535,7 @@ impl Call {
         self.put(Chore::Record { recording, epoch: self.epoch, taken });
     }
 
-    /// What was recorded is whole. Its last second follows when the media session has heard of it.
+    /// Ends the recording. Its last second arrives after the media session has applied the new plan.
     pub(super) fn stop_recording(&mut self) {
         let Some(running) = &mut self.running else { return };
         let Some(recording) = running.recording.take() else { return };
@@ -541,7 +545,7 @@ impl Call {
         }
     }
 
-    // ---- time ----
+    // ---- timers ----
 
     pub(super) fn wake_ms(&self) -> Option<u64> {
         let is_running = matches!(self.phase, Phase::Served { .. } | Phase::Dialling { .. });
@@ -555,16 +559,16 @@ impl Call {
         }
     }
 
-    /// When the longest call is over, for one that was answered.
+    /// When an answered call reaches the maximum duration.
     pub(super) fn end_ms(&self, now: Now) -> u64 {
         let answered = self.attempts().filter_map(|attempt| attempt.answer).min();
         let talked_ms = now.cluster.since_ms(answered.unwrap_or(now.cluster));
         now.steady_ms.saturating_add(self.settings.talk_max_ms.saturating_sub(talked_ms))
     }
 
-    // ---- the log ----
+    // ---- checkpoints ----
 
-    /// Tells the log how far the flow has come, when it can be told.
+    /// Checkpoints the flow's progress, if it has changed and the call is in the replicated state.
     pub(super) fn tell_progress(&mut self) {
         let can_be_told = self.create == Creation::Created
             && matches!(self.phase, Phase::Served { .. } | Phase::Dialling { .. });
@@ -574,7 +578,7 @@ impl Call {
         }
     }
 
-    /// What is proposed now says how far the flow has come.
+    /// Notes that the proposal being made includes the flow's progress.
     pub(super) fn is_told(&mut self) {
         self.running.iter_mut().for_each(|running| running.is_news = false);
     }

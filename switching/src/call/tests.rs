@@ -1,4 +1,4 @@
-//! Calls with phones around them.
+//! Tests of the call state machine with simulated phones: golden transcripts and property tests.
 
 mod events;
 mod harness;

@@ -1,12 +1,13 @@
-//! Whose a call is, and what a node may say for it: the rules that whoever carries out a call's outputs asks, last before the
-//! system call.
+//! Signalling authority: which node owns a call, and which SIP messages a node may send for it. The sender checks these
+//! rules immediately before the system call.
 //!
-//! Without a lease a node is *fenced*: it sends no request, and of final responses only 503 and the 200 to a BYE. Calls for help are the
-//! exception: without a quorum they are in no log, so no other node ever speaks for them. What is stopped is lost as on a lossy link: who
-//! sent it repeats it or has given it up by the time this node may speak again.
+//! A node without a lease is *fenced*: it sends no requests, and no final responses except 503 and the 200 to a BYE.
+//! Emergency calls made without a quorum are exempt: they are not replicated, so no other node ever signals for them. A
+//! blocked message is dropped as on a lossy link. Its sender retransmits it, or has given up by the time the node has a
+//! lease again.
 //!
-//! A request's CSeq tells its ownership: each has a block of numbers. An ACK or a CANCEL bears the number of an INVITE, maybe of
-//! a former owner's, and a response the phone's; those ask for the lease alone.
+//! A request's CSeq identifies its call epoch, because each epoch has its own block of numbers. An ACK or CANCEL has
+//! the CSeq of an INVITE, possibly a previous owner's, and a response has the phone's, so these need only the lease.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -16,18 +17,17 @@ use crate::call::{self, Call};
 use crate::context::Lease;
 use crate::endpoint::dialog::DialogId;
 
-/// A request in a dialog of a call, by its own words.
+/// The leg and call epoch of an outgoing request, read from its Via branch and CSeq.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Asked {
-    /// Of which leg.
     pub leg: LegId,
-    /// Under which ownership it was made.
+    /// The call epoch in which the request was created.
     pub epoch: CallEpoch,
 }
 
-/// The node that a message in this dialog belongs to: the owner of its call, or, if the log has no such call, who drew the
-/// id, while that is a member. A request of a call that the log has not is not for a node without a lease: that lost all
-/// its calls with it, and nobody there might answer.
+/// The node that handles a message in this dialog: the call's owner or, if the call is not in the replicated state, the
+/// member that generated the dialog ID. In the latter case a request is not routed to a node without a lease, which has
+/// lost all its calls and might not respond.
 pub fn owner_of(view: &State, dialog: DialogId, is_request: bool) -> Option<NodeId> {
     view.call_of(dialog.into()).map(|call| call.owner).or_else(|| {
         let drawer = dialog.drawn_by();
@@ -36,25 +36,26 @@ pub fn owner_of(view: &State, dialog: DialogId, is_request: bool) -> Option<Node
     })
 }
 
-/// By the log the call is of a later ownership than this request. One that the log does not have (yet, or any more) is not.
+/// Whether the call has a later epoch than the request. False for a call that is not in the replicated state.
 pub fn is_outdated(view: &State, asked: &Asked) -> bool {
     view.call_of(asked.leg).is_some_and(|call| asked.epoch < call.epoch)
 }
 
-/// An INVITE that another node handed over `under` a lease that has ended since: it waited in a link that was cut. The log may
-/// know its leg no more, or never have, so that [`is_outdated`] would let it ring a phone for nobody.
+/// Whether an INVITE that another node relayed `under` a lease is stale because that lease has since ended, as after a
+/// network partition. Its leg may not be in the replicated state, so [`is_outdated`] alone would let it ring a phone
+/// for a call that no longer exists.
 pub fn is_stale_invite(view: &State, from: NodeId, under: NodeEpoch, message: &[u8]) -> bool {
     let has_ended = view.nodes.records.get(&from).is_some_and(|node| node.epoch > under);
     has_ended && message.starts_with(b"INVITE ") && !may_be_said_without(message)
 }
 
-/// A request of a call's machine here, or of a former ownership, while that call is being handed over. What its next owner says
-/// by a flow of this node, which may lag behind the log, is not held back.
+/// Whether a request of this or an earlier call epoch is blocked because the call is frozen for a handover. Requests of
+/// the next owner pass, since they may use a flow of this node before it has applied the move.
 pub fn is_held_back(call: &Call, asked: &Asked) -> bool {
     call.is_frozen() && asked.epoch <= call.epoch()
 }
 
-/// A request of ours that opens or is in a dialog of a call, but for ACK and CANCEL.
+/// The origin of an outgoing request that opens or belongs to a call's dialog. `None` for ACK, CANCEL and responses.
 pub fn asked(message: &[u8]) -> Option<Asked> {
     if message.starts_with(b"SIP/2.0 ") || message.starts_with(b"ACK ") || message.starts_with(b"CANCEL ") {
         return None;
@@ -65,7 +66,7 @@ pub fn asked(message: &[u8]) -> Option<Asked> {
     Some(Asked { leg: DialogId::of_branch(branch)?.into(), epoch: call::epoch_of_cseq(number) })
 }
 
-/// The first value of a header, which this product wrote itself: by its full name, on one line.
+/// The first value of a header that Tandem wrote itself, and that therefore has its full name and is on one line.
 fn header<'a>(message: &'a [u8], name: Header<'_>) -> Option<&'a str> {
     let mut lines = message.split(|byte| *byte == b'\n').take_while(|line| !line.trim_ascii().is_empty());
     let value = lines.find_map(|line| {
@@ -75,18 +76,19 @@ fn header<'a>(message: &'a [u8], name: Header<'_>) -> Option<&'a str> {
     std::str::from_utf8(value?).ok().map(str::trim)
 }
 
-/// Whether a node may still say this for a call that it has, or had, `under` a lease. A later one is of a node that lost all its calls but those
-/// for help that no log knows.
+/// Whether a node may still send a message of a call that it owned `under` a lease. A node with a later lease has lost
+/// all its calls, except unreplicated emergency calls.
 pub fn is_still_its(lease: Lease, under: NodeEpoch, message: &Message) -> bool {
     lease.is_of(under) || DialogId::spoken_in(message).is_some_and(DialogId::is_alone)
 }
 
-/// What a node says without a lease: provisional responses, 503, the 200 to a BYE, and all in calls for help that no log knows.
+/// Whether a fenced node may send this message: a provisional response, 503, the 200 to a BYE, or any message of an
+/// unreplicated emergency call.
 pub fn may_be_said_without(message: &[u8]) -> bool {
     is_said_alone(message).unwrap_or(false) || is_no_news(message)
 }
 
-/// `None` for what names no dialog of ours. Who calls for help is asked for a proof too.
+/// `None` if the message names no local dialog. Challenges pass, because an emergency caller is authenticated too.
 fn is_said_alone(message: &[u8]) -> Option<bool> {
     if message.starts_with(b"SIP/2.0 401") || message.starts_with(b"SIP/2.0 407") {
         return Some(true);
@@ -155,7 +157,7 @@ mod tests {
             assert_eq!(may_be_said_without(&request("INVITE", &dialog.branch(1, ""), 1)), may);
             assert_eq!((dialog.drawn_by(), dialog.among_others().is_alone()), (NodeId(1), false));
         }
-        assert!(may_be_said_without(&response("407", "INVITE")), "he is asked for a proof");
+        assert!(may_be_said_without(&response("407", "INVITE")), "an emergency caller is challenged too");
     }
 
     #[test]
@@ -192,7 +194,7 @@ mod tests {
         fixture::add_call(&mut view, id, leg, NodeId(2), CallEpoch(2));
         assert!(is_outdated(&view, &asked(1)));
         assert!(!is_outdated(&view, &asked(2)));
-        assert!(!is_outdated(&view, &asked(3)), "this node may lag behind who has it now");
+        assert!(!is_outdated(&view, &asked(3)), "this node may lag behind the current owner");
     }
 
     /// A cluster of nodes 1 and 2 without calls.
@@ -224,7 +226,7 @@ mod tests {
         }
     }
 
-    /// Who gets a request, and who a response, in a dialog whose id the node drew.
+    /// The nodes that get a request and a response in a dialog whose ID `node` generated.
     fn owners(view: &State, node: u64) -> [Option<NodeId>; 2] {
         let dialog = DialogId((u128::from(node) << 64) | 7);
         [true, false].map(|is_request| owner_of(view, dialog, is_request))

@@ -1,5 +1,5 @@
-//! What the log means for a node: which of its machines begin, end or are told something, by what happened, and by what there is
-//! when it begins to follow.
+//! Follows the Raft log: turns committed events into orders that start, stop or notify this node's call and binding
+//! state machines. [`reconcile`] does the same from the whole state when the node starts following.
 
 use std::sync::Arc;
 
@@ -13,47 +13,46 @@ use crate::context::Known;
 use crate::features::{conference, monitoring, queue};
 use crate::registrar::registration::BindingId;
 
-/// What is to be done.
+/// An action that the node must take in response to the replicated state.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Order {
-    /// A binding of a flow of this node is in the log: it has a machine here.
+    /// Run a state machine for this binding, whose flow this node holds.
     Hold(Box<Binding>),
-    /// A binding is gone from the log, or is another node's: its machine here ends.
+    /// Stop the state machine of a binding that was removed or belongs to another node.
     LetGo(BindingId),
-    /// End this connection: its bindings are gone, and a phone that finds it healthy would not register again.
+    /// Close this connection. Its bindings are gone, and a phone with a healthy connection would not register again.
     Close(Flow),
-    /// A phone registered: calls in which it was not told yet where they are have a way to it.
+    /// A phone registered, which gives a new path to legs that await a target refresh.
     CameBack(Box<Binding>),
-    /// These calls are no longer this node's, or have ended without it. There may be thousands in one entry.
+    /// Drop these calls, which have moved to another node or were ended without this one. One entry may have thousands.
     Lose(Vec<CallId>),
-    /// Something became of the caller of this call in a queue.
+    /// Pass a queue event to this call.
     Turn(CallId, Turn),
-    /// The callflow of this call is to hear this.
+    /// Pass an event to this call's call flow.
     Tell(CallId, Event),
-    /// Who hears this call.
+    /// Start, change or stop the monitoring of this call.
     Observe(CallId, Option<Heard>),
-    /// Whether this call is to be recorded.
+    /// Start or stop the recording of this call.
     Tape(CallId, TapeStep),
-    /// All who are in the room of this call's caller meet at this node.
+    /// The conference of this call's caller is hosted at this node.
     Meet(CallId, NodeId),
-    /// This call is this node's now.
+    /// Take over this call, which this node now owns.
     TakeOver {
-        /// Which.
         call: CallId,
-        /// Its former owner's process has ended.
+        /// The previous owner's process is known to have exited.
         is_proven: bool,
     },
-    /// The log has this call of this node, and nothing here can go on with it.
+    /// End a call that this node owns in the replicated state but cannot continue.
     EndInLog(CallId),
-    /// This node makes the call of this appointment.
+    /// Originate this scheduled call.
     Call(TenantId, String),
-    /// This call rings for nobody any more.
+    /// Cancel an originated call that is no longer needed.
     HangUp(CallId),
-    /// A node is lost, and its flows with it.
+    /// A node and its flows are lost.
     FlowNodeLost(NodeId),
     /// A node's sockets are open again.
     FlowNodeBack(NodeId),
-    /// Whether this node is to be emptied.
+    /// Start or stop draining this node.
     Drain(bool),
 }
 
@@ -72,7 +71,7 @@ impl Order {
     }
 }
 
-/// What an entry's events ask of a node, in order. What is lost goes before what is taken over.
+/// The orders that a log entry's events produce for this node. Lost calls come before takeovers.
 pub fn follow<'a, 'e>(
     known: Known<'a>,
     events: impl Iterator<Item = &'e EventKind> + Clone,
@@ -94,7 +93,7 @@ pub fn follow<'a, 'e>(
         .chain(in_vain.into_iter().flatten())
 }
 
-/// Calls that this node makes itself, for an appointment that was taken back or a room that all have left.
+/// Hangs up this node's unanswered originated calls whose scheduled call was cancelled or whose conference is empty.
 fn ring_in_vain<'a>(known: Known<'a>) -> impl Iterator<Item = Order> + use<'a> {
     let (view, node) = (known.view, known.node());
     let is_wanted = move |call: &tandem_state::Call| {
@@ -170,7 +169,7 @@ fn told(known: &Known<'_>, event: &EventKind) -> Vec<Order> {
     }
 }
 
-/// A binding in the log has a machine on the node that holds its flow, and on no other.
+/// A binding has a state machine only on the node that holds its flow.
 fn bound(known: &Known<'_>, binding: &Binding) -> Order {
     match known.view.holder_of(&binding.spec.flow) == known.node() {
         true => Order::Hold(binding.clone().into()),
@@ -178,12 +177,12 @@ fn bound(known: &Known<'_>, binding: &Binding) -> Order {
     }
 }
 
-/// Whether a node's service addresses may be others after this.
+/// Whether this event may change a node's service addresses.
 pub fn is_about_addresses(event: &EventKind) -> bool {
     matches!(event, EventKind::AddressMoved(_) | EventKind::NodeServing(_) | EventKind::NodeRemoved(_))
 }
 
-/// The bindings by a service address go with it.
+/// The bindings on a service address move with it.
 fn address_moved(known: &Known<'_>, moved: &AddressMove) -> Vec<Order> {
     if ![moved.from, moved.to].contains(&known.node()) {
         return Vec::new();
@@ -205,7 +204,7 @@ fn in_log<'a>(view: &'a State, id: &BindingId) -> Option<&'a Binding> {
     view.registrations.bindings.get(&(id.tenant, id.number.clone(), id.key.clone()))
 }
 
-/// The call of this node that an event ended, or gave to another, because its lease was over.
+/// The call that this node loses by the event: it ended as `node_lost`, or moved to another node.
 fn lost_call(node: NodeId, event: &EventKind) -> Option<CallId> {
     match event {
         EventKind::CallEnded(facts, Cause::NodeLost) => (facts.node == node).then_some(facts.id),
@@ -214,7 +213,7 @@ fn lost_call(node: NodeId, event: &EventKind) -> Option<CallId> {
     }
 }
 
-/// What became of somebody in a room concerns him, and where the others go.
+/// A conference event goes to the participant's call, and may change the node that hosts the conference.
 fn in_room(known: &Known<'_>, news: &RoomNews) -> Vec<Order> {
     let told = conference::told(news).filter(|_| news.call.node == known.node());
     told.map(|event| Order::Tell(news.call.id, event))
@@ -223,13 +222,13 @@ fn in_room(known: &Known<'_>, news: &RoomNews) -> Vec<Order> {
         .collect()
 }
 
-/// A call of this node is told who hears it.
+/// Updates the monitoring of a call, if this node owns it.
 fn observe(known: &Known<'_>, of: CallId) -> Option<Order> {
     let is_own = known.view.calls.active.get(&of).is_some_and(|call| call.owner == known.node());
     is_own.then(|| Order::Observe(of, monitoring::heard(known.view, of)))
 }
 
-/// Whoever hears a call goes where that is.
+/// Moves this node's supervisor calls to the node that owns the monitored call.
 fn follow_to(known: &Known<'_>, of: CallId) -> Vec<Order> {
     let at = known.view.calls.active.get(&of).map(|call| call.owner).filter(|at| *at != known.node());
     let Some(at) = at else { return Vec::new() };
@@ -237,7 +236,7 @@ fn follow_to(known: &Known<'_>, of: CallId) -> Vec<Order> {
     observers.map(|(by, _)| Order::Meet(by.id, at)).collect()
 }
 
-/// The calls of this node whose callers are in the same room as this one's, and have to go elsewhere to meet the others.
+/// Moves this node's calls in the same conference as `call` to the conference's node, if that is another one.
 fn gather(known: &Known<'_>, call: CallId) -> impl Iterator<Item = Order> {
     let (view, node) = (known.view, known.node());
     let call = view.calls.active.get(&call);
@@ -249,7 +248,7 @@ fn gather(known: &Known<'_>, call: CallId) -> impl Iterator<Item = Order> {
     })
 }
 
-/// Somebody in a queue of whom this node has the call.
+/// The queue event for a call that this node owns.
 fn turned(node: NodeId, event: &EventKind) -> Option<Order> {
     let EventKind::Queue(news) = event else { return None };
     let turn = queue::turned(news).filter(|_| news.call.node == node)?;
@@ -261,16 +260,17 @@ fn gained_call(node: NodeId, event: &EventKind) -> Option<Order> {
     (facts.node == node).then_some(Order::TakeOver { call: facts.id, is_proven: moved.is_proven })
 }
 
-/// The machines that a node has when it begins to follow.
+/// The state machines that a node is running when it starts to follow the log.
 #[derive(Debug, Clone, Default)]
 pub struct Present {
-    /// Calls that the log has, as far as they know. Looked up before the view: each is in that, or was ended without this node.
+    /// The calls that consider themselves replicated. They are listed before the view is taken, so each is either in
+    /// the view or was ended without this node.
     pub recorded: Vec<CallId>,
-    /// Bindings, with the flows by which they are reached.
+    /// The bindings, with their flows.
     pub bindings: Vec<(Arc<BindingId>, Flow)>,
 }
 
-/// What makes a node's machines those that the log wants.
+/// The orders that make this node's state machines match the replicated state.
 pub fn reconcile<'a>(known: Known<'a>, present: &'a Present) -> impl Iterator<Item = Order> {
     let (view, node) = (known.view, known.node());
     let is_owned = move |call: &CallId| view.calls.active.get(call).is_some_and(|call| call.owner == node);
@@ -290,7 +290,7 @@ pub fn reconcile<'a>(known: Known<'a>, present: &'a Present) -> impl Iterator<It
         .chain(owned.filter_map(move |call| own(&known, call)))
 }
 
-/// Why a binding is gone can't be known any more; a phone whose connection ends registers again.
+/// The reason for a missing binding is unknown here, so its connection is closed to make the phone register again.
 fn outdated(known: &Known<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
     match in_log(known.view, id) {
         Some(binding) if known.view.holder_of(&binding.spec.flow) == known.node() => Vec::new(),
@@ -301,9 +301,9 @@ fn outdated(known: &Known<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
 
 fn own(known: &Known<'_>, call: &tandem_state::Call) -> Option<Order> {
     match known.view.is_movable(call) {
-        // It waits until a node holds a lease, and is that one's then.
+        // The call waits for a node that holds a lease, which then becomes its owner.
         true if known.view.is_down(known.node()) => None,
-        // What this node was told of it while it did not listen is not known: its former owner may only be silent.
+        // This node may have missed the event, so it cannot assume that the previous owner has exited.
         true => Some(Order::TakeOver { call: call.id, is_proven: false }),
         false => (!known.around.has_call(call.id)).then_some(Order::EndInLog(call.id)),
     }

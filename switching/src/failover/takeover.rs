@@ -1,5 +1,5 @@
-//! Calls that the log gave to this node: from what it has of them to a machine that goes on, and by which ways their phones are
-//! told where their call is.
+//! Plans the takeover of a call that Raft has assigned to this node: reads its record, restores its call flow position,
+//! and finds the paths over which its phones are re-INVITEd.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -20,36 +20,35 @@ use crate::features::{linked_calls, monitoring, scheduled_call};
 use crate::routing::trunks::{self, Line};
 use crate::routing::{self, Phone, Target, caller_id};
 
-/// A call that this node goes on with, once it has a media session.
+/// A takeover that can start once the call has a media session.
 #[derive(Debug, Clone)]
 pub struct Succession {
-    /// Its record, of this ownership.
+    /// The call's record, with the new epoch.
     pub record: state::Call,
-    /// The former owner's process has ended.
+    /// The previous owner's process is known to have exited.
     is_proven: bool,
     from: From,
 }
 
-/// Where the call stood.
+/// The stage in which the call is taken over.
 #[derive(Debug, Clone)]
 enum From {
-    /// Two parties talk, or one is in a callflow.
+    /// Two parties are connected, or the caller is in a call flow.
     Up(Box<Up>),
-    /// It rings.
     Ringing(Box<Rang>),
 }
 
 #[derive(Debug, Clone)]
 struct Up {
-    /// Of those who hear each other, the caller first, as in a call that began here.
+    /// The bridged legs, with the caller first as in a call that began at this node.
     legs: Vec<Reached<Vec<Way>>>,
-    /// The callflow, with the tenant's domain.
+    /// The call flow position, with the tenant's domain.
     place: Option<(Place, String)>,
-    /// What rang for that.
+    /// The legs that the call flow was ringing.
     rang: Vec<Reached<Way>>,
 }
 
-/// A leg, and how its phone may be reached from here.
+/// A leg, with the path or paths from this node to its phone.
 type Reached<W> = (LegRecord, W);
 
 #[derive(Debug, Clone)]
@@ -64,7 +63,7 @@ struct Rang {
 }
 
 impl Succession {
-    /// `None` for a call that nobody could go on with.
+    /// Returns `None` for a call that cannot be continued.
     pub fn new(known: &Known<'_>, record: &state::Call, is_proven: bool) -> Option<Succession> {
         let from = match record.phase {
             CallPhase::Answered | CallPhase::Held => From::Up(Box::new(up(known, record)?)),
@@ -73,12 +72,11 @@ impl Succession {
         Some(Succession { record: record.clone(), is_proven, from })
     }
 
-    /// Somebody has answered it.
     pub fn is_up(&self) -> bool {
         matches!(self.from, From::Up(_))
     }
 
-    /// How many ends its media session needs.
+    /// The number of media ends that the call needs.
     pub fn ends(&self) -> usize {
         match &self.from {
             From::Up(up) => {
@@ -89,7 +87,7 @@ impl Succession {
         }
     }
 
-    /// The call as it goes on here, with our RTP address towards each end; `None` if it can't.
+    /// Builds the call, given the local RTP address of each media end. Returns `None` if it cannot be continued.
     pub fn begin(self, known: &Known<'_>, media: &[SocketAddr], settings: &Settings) -> Option<Call> {
         match self.from {
             From::Up(up) => go_on(known, self.record, self.is_proven, *up, media, settings.clone()),
@@ -98,7 +96,7 @@ impl Succession {
     }
 }
 
-/// `None` for a callflow that is there no more.
+/// Returns `None` if the call's flow no longer exists.
 fn up(known: &Known<'_>, record: &state::Call) -> Option<Up> {
     let (joined, rang): (Vec<&LegRecord>, Vec<&LegRecord>) =
         legs_of(known.view, record).partition(|leg| record.bridge.contains_key(&leg.id));
@@ -116,7 +114,7 @@ fn up(known: &Known<'_>, record: &state::Call) -> Option<Up> {
     })
 }
 
-/// Where a call is in its callflow, as that is now.
+/// The call's position in the current version of its call flow.
 fn place(known: &Known<'_>, record: &state::Call) -> Option<Place> {
     Some(step(known, record)?.paid_by(record.program.payer.as_deref()))
 }
@@ -139,7 +137,7 @@ fn step(known: &Known<'_>, record: &state::Call) -> Option<Place> {
     Place::recorded(flow, zone, &record.program)
 }
 
-/// Legs that a lost node rang, as far as there is a way to their phones.
+/// The legs that the lost node was ringing, each with its best path. Legs without a path are left out.
 fn reached(known: &Known<'_>, record: &state::Call, rang: Vec<&LegRecord>) -> Vec<Reached<Way>> {
     let best = |leg: &LegRecord| ways(known, record.tenant, &phone(leg)).into_iter().next();
     rang.into_iter().filter_map(|leg| Some((leg.clone(), best(leg)?))).collect()
@@ -176,7 +174,7 @@ fn go_on(
     Call::take_over(known.now, takeover)
 }
 
-/// `None` when nobody knows what the caller asked.
+/// Returns `None` if the caller's INVITE was not replicated.
 fn ringing(known: &Known<'_>, record: &state::Call) -> Option<Rang> {
     let (callers, rang): (Vec<&LegRecord>, Vec<&LegRecord>) =
         legs_of(known.view, record).partition(|leg| leg.direction == LegDirection::In);
@@ -194,9 +192,9 @@ fn ringing(known: &Known<'_>, record: &state::Call) -> Option<Rang> {
     let to_itself = || way(known, &linked_calls::way_to_itself(known.here));
     Some(Rang {
         domain: known.view.tenant(record.tenant)?.domain.clone(),
-        // Another call of this switch, which rings anew by itself.
+        // A caller on a link leg is another Tandem call, which redials by itself.
         caller: match summons {
-            // Nobody has called.
+            // An originated call has no real caller.
             Some(_) => (caller.clone(), Some(to_itself())),
             None => (caller.clone(), by.filter(|_| !linked_calls::is_to_itself(&caller.flow))),
         },
@@ -248,7 +246,7 @@ fn ring_anew(
     Call::dial_again(known.now, setup, Interrupted { call: record, rang, is_caller_lost }).ok()
 }
 
-/// The trunk by which somebody is reached, if he is outside.
+/// The leg's trunk, if its peer is a carrier.
 fn line(known: &Known<'_>, leg: &LegRecord) -> Option<Arc<Line>> {
     trunks::known_line(known.view, &leg.trunk).filter(|_| !leg.trunk.is_empty())
 }
@@ -262,7 +260,8 @@ fn phone(record: &LegRecord) -> Phone<'_> {
     }
 }
 
-/// The ways to a phone, the best first. Where the log knows none, a phone that spoke over TCP may listen at its Contact.
+/// The paths to a phone, best first. If the replicated state has none, a phone that used TCP may be listening at its
+/// Contact address.
 fn ways(known: &Known<'_>, tenant: TenantId, phone: &Phone<'_>) -> Vec<Way> {
     let ways = routing::ways(known.view, known.here, tenant, phone);
     if !ways.is_empty() || !phone.flow.is_connection() {
@@ -276,14 +275,14 @@ fn ways(known: &Known<'_>, tenant: TenantId, phone: &Phone<'_>) -> Vec<Way> {
     flow.iter().map(|flow| way(known, flow)).collect()
 }
 
-/// What a call is told when a node is lost: phones that it reaches by that one are tried by other ways.
+/// The inputs for a call when a node is lost: each leg whose flow was on that node gets other paths.
 pub fn flow_node_lost(known: &Known<'_>, call: &Call, node: NodeId) -> Vec<Input> {
     let legs = call.legs_in_use().filter(|leg| known.view.holder_of(leg.phone().flow) == node);
     legs.map(|leg| Input::FlowLost { leg: leg.id, ways: ways(known, call.tenant(), &leg.phone()) }).collect()
 }
 
-/// What a call is told when a lost node's sockets are open again: a translator lets in only what comes from there, so a phone that was
-/// not told yet where its call is hears it by its old way at once.
+/// The inputs for a call when a lost node's sockets are open again. A NAT admits only packets from the address that the
+/// phone knows, so an outstanding target refresh is sent over the old UDP flow at once.
 pub fn flow_node_back(known: &Known<'_>, call: &Call, node: NodeId) -> Vec<Input> {
     let reached =
         call.legs_adrift().filter_map(|leg| Some((leg.id, &known.view.calls.legs.get(&leg.id)?.flow)));
@@ -296,7 +295,7 @@ fn way(known: &Known<'_>, flow: &Flow) -> Way {
     Way { sent_by: routing::sent_by(known.view, flow), flow: flow.clone() }
 }
 
-/// What a call is told when a phone registered: one that talks in it and was not told yet where it is, is told by this way.
+/// The inputs for a call when a phone has registered: its legs that await a target refresh use the new flow.
 pub fn came_back(known: &Known<'_>, call: &Call, binding: &Binding) -> Vec<Input> {
     let spec = &binding.spec;
     let user = known.view.user_at(spec.tenant, &spec.number);
@@ -306,8 +305,8 @@ pub fn came_back(known: &Known<'_>, call: &Call, binding: &Binding) -> Vec<Input
     legs.map(|leg| Input::Reachable { leg: leg.id, way: way.clone() }).collect()
 }
 
-/// Whether, by the Raft log, a party of this call was last offered media at this address. The new owner commits the new
-/// SDP once every party has accepted it.
+/// Whether, according to the replicated state, a party of this call was last offered media at this address. The new
+/// owner commits the new SDP once every party has accepted it.
 pub fn has_media_at(view: &tandem_state::State, id: tandem_state::CallId, address: std::net::IpAddr) -> bool {
     let connection = format!("c=IN {} {address}", if address.is_ipv4() { "IP4" } else { "IP6" });
     let mut legs =

@@ -1,19 +1,19 @@
-//! Whether callers may come into rooms, and what they do there.
+//! Conference admission (PINs, locks, size limits, paging) and the commands for a participant's mute and lock controls.
 
 use tandem_callflow::{Door, Event, RoomNews, RoomOrder};
 use tandem_state::config::{Appointment, Purpose, Room};
 use tandem_state::event::{self, RoomStep};
 use tandem_state::{CallId, Command, RoomChange, State, TenantId};
 
-/// Whether the caller of a call may come into a room, who has typed this; `by`, where it is one of the tenant's extensions. Whoever is there
-/// may stay.
+/// Decides whether a caller who has entered `pin` may join a conference. `by` is the caller's extension, if it has one.
+/// A caller who is already a participant may stay.
 pub(crate) fn door(
     state: &State,
     (tenant, call, by): (TenantId, CallId, Option<&str>),
     name: &str,
     pin: &str,
 ) -> Door {
-    // One that is no more lets nobody in.
+    // A deleted conference admits no callers.
     let Some(room) = state.find::<Room>(tenant, name) else { return Door::Locked };
     let seat =
         state.calls.active.get(&call).and_then(|call| call.seat.as_ref()).filter(|seat| seat.room == name);
@@ -55,8 +55,8 @@ pub(crate) fn door(
     open(leads || leads_by_pin)
 }
 
-/// How the log hears that these digits were a wrong guess. They are one as soon as they are as long as one of the room's PINs:
-/// a door that stays shut tells that much, even if the caller begins anew before he is told.
+/// The command that counts these digits as a wrong PIN. They count as soon as they are as long as one of the PINs: not
+/// being admitted reveals that they are wrong, even if the caller starts over before the error prompt.
 pub(crate) fn guessed(
     state: &State,
     (tenant, _, by): (TenantId, CallId, Option<&str>),
@@ -72,7 +72,7 @@ pub(crate) fn guessed(
     is_guess.then(|| Command::Moderate { tenant, room: name.to_owned(), change })
 }
 
-/// Whether the switch has called him into it: for the room, or for one who leads it.
+/// Whether Tandem dialled this party into the conference, on behalf of the conference or of a moderator.
 fn is_called_by(state: &State, (tenant, call): (TenantId, CallId), room: &Room) -> bool {
     let appointment = state.calls.active.get(&call).map_or("", |call| &call.appointment);
     let Some(one) = state.find::<Appointment>(tenant, appointment) else { return false };
@@ -80,7 +80,7 @@ fn is_called_by(state: &State, (tenant, call): (TenantId, CallId), room: &Room) 
     one.to == Purpose::Room(room.name.clone()) && (one.is_of_room || leads)
 }
 
-/// How the log hears of what somebody does in his room; `None`: he is in none.
+/// The command for a participant's mute or lock request; `None` if the caller is not in a conference.
 pub(crate) fn ordered(state: &State, tenant: TenantId, call: CallId, order: RoomOrder) -> Option<Command> {
     let seat = state.calls.active.get(&call)?.seat.as_ref()?;
     let change = match order {
@@ -91,7 +91,7 @@ pub(crate) fn ordered(state: &State, tenant: TenantId, call: CallId, order: Room
     Some(Command::Moderate { tenant, room: seat.room.clone(), change })
 }
 
-/// What an event says to the call that it is about.
+/// The call flow event for the participant that a conference event concerns.
 pub(crate) fn told(news: &event::RoomNews) -> Option<Event> {
     match news.what {
         RoomStep::Muted(on) => Some(Event::Room(RoomNews::Muted(on))),
@@ -115,7 +115,7 @@ mod tests {
         let knock = |state: &State, by: Option<&str>, pin: &str| {
             door(state, (TenantId(1), CallId(77), by), "board", pin)
         };
-        assert_eq!(knock(&state, None, ""), Door::Locked, "there is none");
+        assert_eq!(knock(&state, None, ""), Door::Locked, "the conference does not exist");
         let room = Room {
             name: "board".into(),
             pin: "4711".into(),
@@ -128,7 +128,7 @@ mod tests {
         let open =
             |moderates| Door::Open { moderates, is_first: true, is_muted: false, chimes: true, names: false };
         assert_eq!(knock(&state, None, ""), Door::Asks { is_wrong: false });
-        assert_eq!(knock(&state, None, "9999"), Door::Asks { is_wrong: false }, "it may be the longer one");
+        assert_eq!(knock(&state, None, "9999"), Door::Asks { is_wrong: false }, "the digits may be the start of the longer PIN");
         assert_eq!(knock(&state, None, "999999"), Door::Asks { is_wrong: true });
         assert_eq!(knock(&state, None, "4711"), open(false));
         assert_eq!(knock(&state, None, "081500"), open(true));
@@ -143,7 +143,7 @@ mod tests {
             fixture::apply(&mut state, 2_000, wrong);
         }
         assert_eq!([knock(&state, None, "4711"), knock(&state, None, "081500")], [Door::Locked; 2]);
-        assert_eq!(knock(&state, Some("102"), "4711"), open(false), "a stranger locks no colleague out");
+        assert_eq!(knock(&state, Some("102"), "4711"), open(false), "PSTN callers cannot lock extensions out");
         state.time = state.time.plus_ms(31 * 60_000);
         assert_eq!(knock(&state, None, "4711"), open(false));
     }

@@ -1,7 +1,7 @@
-//! Two calls of this switch that are joined: somebody talks to one party in each, and leaves them to each other (RFC 5589 section 7). Where
-//! a party has a phone that can take one dialog for another, that does it. Else the one call calls the other: a node sends itself an INVITE
-//! with `Replaces` (RFC 3891), as any phone would, and whoever owns the other call gets it. Each call keeps its record, its price and its
-//! owner, and goes on elsewhere without the other one's help.
+//! Linked calls: joins two Tandem calls for an attended transfer (RFC 5589 section 7). If the target's phone supports
+//! `Replaces` (RFC 3891), the phone swaps the dialogs. Otherwise one call dials the other: the node sends itself an
+//! INVITE with `Replaces`, which is routed to the other call's owner. Each call keeps its own CDR, charge and owner,
+//! and fails over independently.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -15,10 +15,10 @@ use crate::endpoint::dialog::DialogId;
 use crate::requests::authentication::User;
 use crate::routing::{self, Here, Target};
 
-/// Stands before the id of the call that asks.
+/// The `Replaces` parameter that carries the ID of the requesting call.
 const BY: &str = ";by=";
 
-/// This node's way to itself.
+/// This node's UDP flow to itself.
 pub(crate) fn way(here: &Here) -> Option<Flow> {
     here.udp.first().map(|local| from(here, *local))
 }
@@ -27,12 +27,12 @@ fn from(here: &Here, local: SocketAddr) -> Flow {
     Flow { node: here.node, transport: Transport::Udp, local, remote: heard_at(local), connection: 0 }
 }
 
-/// The same for what is never sent: a node that speaks no UDP has one too.
+/// A loopback flow for messages that are never sent. It exists even on a node without a UDP listener.
 pub(crate) fn way_to_itself(here: &Here) -> Flow {
     way(here).unwrap_or_else(|| from(here, (Ipv4Addr::LOCALHOST, 5060).into()))
 }
 
-/// Where a node that listens there hears itself.
+/// The address at which a node reaches its own listener `local`.
 pub(crate) fn heard_at(local: SocketAddr) -> SocketAddr {
     let ip = match local.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
@@ -42,12 +42,14 @@ pub(crate) fn heard_at(local: SocketAddr) -> SocketAddr {
     SocketAddr::new(ip, local.port())
 }
 
-/// Whether a node reaches itself by this. Nobody else can send from there: a kernel takes nothing from outside that has its own address.
+/// Whether this is a node's flow to itself. It cannot be spoofed, because the kernel drops external packets that have a
+/// local source address.
 pub(crate) fn is_to_itself(flow: &Flow) -> bool {
     flow.transport == Transport::Udp && flow.remote == heard_at(flow.local)
 }
 
-/// What reaches whoever talks to this leg, in its place and for this call. No phone is ever told a call's id: that proves who asks.
+/// The target through which the call `by` replaces `leg` and reaches its peer. Phones never see call IDs, so the ID
+/// authenticates the request.
 pub(crate) fn target(known: &Known<'_>, leg: &LegRecord, other: &Party, by: CallId) -> Option<Target> {
     let flow = way(known.here)?;
     let (call_id, tag) = (&leg.dialog.call_id, NameAddr::parse(&leg.dialog.remote).ok()?.tag()?.to_owned());
@@ -57,7 +59,7 @@ pub(crate) fn target(known: &Known<'_>, leg: &LegRecord, other: &Party, by: Call
     Some(Target { replaces, ..Target::by(flow, sent_by, contact) })
 }
 
-/// The leg whose place an INVITE wants, with its call. Whether it may have that, others say.
+/// The leg that an INVITE's `Replaces` header names, with its call. This does not authorise the request.
 pub(crate) fn replaced<'a>(view: &'a State, invite: &Message) -> Option<(&'a Call, &'a LegRecord)> {
     let mut parts = invite.header(Header::Replaces)?.split(';').map(str::trim);
     let call_id = parts.next()?;
@@ -66,14 +68,14 @@ pub(crate) fn replaced<'a>(view: &'a State, invite: &Message) -> Option<(&'a Cal
     Some((view.calls.active.get(&leg.call)?, leg))
 }
 
-/// Whether the INVITE names another call of the same tenant, which asks for this one.
+/// Whether the INVITE's `Replaces` header names another active call of the same tenant as the requester.
 pub(crate) fn is_by_call(view: &State, call: &Call, invite: &Message) -> bool {
     let named = || invite.header(Header::Replaces)?.split_once(BY)?.1.split(';').next()?.trim().parse().ok();
     let by = named().and_then(|by: CallId| view.calls.active.get(&by));
     by.is_some_and(|by| by.tenant == call.tenant && by.id != call.id)
 }
 
-/// Where an extension talks to somebody: its legs, each with its call.
+/// An extension's legs in connected two-party calls, each with its call.
 pub(crate) fn talks<'a>(
     view: &'a State,
     tenant: TenantId,
@@ -87,12 +89,13 @@ pub(crate) fn talks<'a>(
     })
 }
 
-/// Whether a user talks there himself: from one of his phones he may go on at another, or at the same one when that has begun anew.
+/// Whether this is the user's own leg. A user may continue the call on another phone, or on the same one after a
+/// restart.
 pub(crate) fn is_own(user: &User, call: &Call, leg: &LegRecord) -> bool {
     user.tenant == call.tenant && user.party.number == leg.party.number && leg.trunk.is_empty()
 }
 
-/// Whom the other call joins to this one.
+/// The party that the linked call brings into this one, from the INVITE's From header.
 pub(crate) fn user(view: &State, call: &Call, invite: &Message) -> Option<User> {
     let from = NameAddr::parse(invite.header(Header::From)?).ok()?;
     let number = from.parse_uri().ok()?.number()?.into_owned();

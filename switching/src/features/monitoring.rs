@@ -1,4 +1,4 @@
-//! Which calls supervisors may hear, and what those calls are told of them.
+//! Call monitoring (listen, whisper, barge): which calls a supervisor may monitor, and the mode of a monitored call.
 
 use tandem_callflow::Observed;
 use tandem_state::config::{Queue, User, UserRole};
@@ -7,7 +7,8 @@ use tandem_state::{CallId, State, TenantId};
 use crate::call::Heard;
 use crate::features::linked_calls;
 
-/// The call of an extension, if whoever has `by` may hear it: a supervisor or more, of one of its queues where he has only some.
+/// The call of extension `of`, if the user of extension `by` may monitor it. That needs the supervisor role or higher.
+/// A user who is limited to certain queues may monitor only their agents.
 pub(crate) fn observed(state: &State, tenant: TenantId, by: Option<&str>, of: &str) -> Option<Observed> {
     let serves =
         |name: &String| state.find::<Queue>(tenant, name).is_some_and(|queue| queue.is_served_by(of));
@@ -23,7 +24,7 @@ pub(crate) fn observed(state: &State, tenant: TenantId, by: Option<&str>, of: &s
         .map(|(call, leg)| Observed { call: call.id.0, leg: leg.id.0 })
 }
 
-/// What a call has to know of those who hear it: what the one does who does most. `None`: nobody hears it.
+/// How a call is monitored, in the most intrusive mode among its supervisors. `None` if it is not monitored.
 pub(crate) fn heard(state: &State, call: CallId) -> Option<Heard> {
     let (_, observer) = state.observers(call).max_by_key(|(_, observer)| observer.joins)?;
     let call = state.calls.active.get(&call)?;

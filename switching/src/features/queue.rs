@@ -1,4 +1,5 @@
-//! How a caller stands in a queue, for his call. Who is offered to whom is decided where the log is applied.
+//! A caller's queue status: position, estimated wait and callback option. The replicated state machine assigns callers
+//! to agents.
 
 use tandem_callflow::{Span, Standing, Turn};
 use tandem_state::config::{Queue, QueueAgent};
@@ -9,7 +10,7 @@ use crate::context::Known;
 use crate::routing::caller_id::Caller;
 use crate::routing::{rating, trunks};
 
-/// Of a call of these two, of which the log may not know yet. `None`: there is no such queue any more.
+/// The queue status of a call between `parties`, which may not be replicated yet. `None` if the queue no longer exists.
 pub(crate) fn standing(
     known: &Known<'_>,
     (tenant, call): (TenantId, CallId),
@@ -29,13 +30,14 @@ pub(crate) fn standing(
         calls_back: settings.calls_back && can_be_called(known, (tenant, call), parties),
         turn: match own {
             Some(own) => turn_of(own, settings.ring),
-            // He is not in the log yet, and need not be answered for that.
+            // The caller has not joined the queue yet, and can be rejected without being answered.
             None => settings.places.filter(|places| before >= *places).map(|_| Turn::Over("full".to_owned())),
         },
     })
 }
 
-/// Whether the switch can call him later. What a stranger shows as his number may be one that earns by each call.
+/// Whether the caller can be offered a callback. A PSTN caller's caller ID may be a premium-rate number, so only the
+/// usual number classes qualify.
 fn can_be_called(known: &Known<'_>, (tenant, call): (TenantId, CallId), (from, to): &(Party, Party)) -> bool {
     let (view, call) = (known.view, known.view.calls.active.get(&call));
     let Some(config) = view.tenant(tenant).filter(|_| call.is_none_or(|call| call.appointment.is_empty()))
@@ -49,7 +51,8 @@ fn can_be_called(known: &Known<'_>, (tenant, call): (TenantId, CallId), (from, t
     view.extension(tenant, number).is_some() || (number.starts_with('+') && is_reached())
 }
 
-/// So long somebody at this place will wait, if all goes on as in the last hours: each call took so long, and so many agents are there.
+/// The estimated wait at this position, from the recent average handling time and the number of agents who are neither
+/// paused nor away.
 fn minutes(state: &State, tenant: TenantId, queue: &Queue, place: u32) -> Option<u32> {
     let lately = state.queue_figures_since(tenant, &queue.name, LATELY_MS);
     let is_there = |agent: &&QueueAgent| {
@@ -62,7 +65,7 @@ fn minutes(state: &State, tenant: TenantId, queue: &Queue, place: u32) -> Option
     u32::try_from(minutes).ok().filter(|minutes| *minutes > 0)
 }
 
-/// What calls of a queue took is judged by so much of the past.
+/// The period over which the average handling time is measured.
 const LATELY_MS: u64 = 3 * 3_600_000;
 
 fn turn_of(queued: &Queued, ring: Span) -> Option<Turn> {
@@ -73,7 +76,7 @@ fn turn_of(queued: &Queued, ring: Span) -> Option<Turn> {
     }
 }
 
-/// What an event says to the call that it is about.
+/// The input for the queue step of the call that a queue event concerns.
 pub(crate) fn turned(news: &QueueNews) -> Option<Turn> {
     match &news.what {
         QueueStep::Offered { number, to, ring_ms } => {

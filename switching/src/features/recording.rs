@@ -1,4 +1,5 @@
-//! What is recorded, at whichever nodes, and what becomes of it: messages, and parts of calls.
+//! Assembles voicemail messages and call recordings from the chunks that one or more nodes recorded, and builds the
+//! command that stores them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,24 +9,24 @@ use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Mail, Message, Taken};
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
 
-/// Pieces of one recording, in their order: a call that moves is recorded by one node after the other.
+/// The chunks of one recording, in order. A call that moves is recorded by each owner in turn.
 pub type Pieces = BTreeMap<(CallEpoch, u32), Piece>;
 
-/// A second of a recording, or what is left of it at its end.
+/// One second of a recording, or the remainder at its end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Piece {
-    /// What is known of what it is to become.
+    /// The metadata of the voicemail message or call recording, as far as it is known.
     pub taken: Taken,
-    /// Mu-law, 8 kHz, one octet of each channel in turn.
+    /// G.711 mu-law at 8 kHz, with the channels interleaved.
     pub sound: Vec<u8>,
 }
 
-/// What is shorter than a second is nothing.
+/// Shorter recordings are discarded.
 const SECONDS_MIN: u32 = 1;
-/// In whose name all this is put into the state. It is the same on all nodes, so that the key of each counts at all of them.
+/// The principal that stores recordings. It is the same on all nodes, so that an idempotency key applies across them.
 const KEEPER: &str = "voicemail";
 
-/// What it becomes, and what was said; `None` if that is nothing.
+/// Joins the chunks into the final metadata and audio. Returns `None` if the recording is too short.
 pub fn whole(pieces: Pieces) -> Option<(Taken, Vec<u8>)> {
     let owners: BTreeSet<CallEpoch> = pieces.keys().map(|(epoch, _)| *epoch).collect();
     let taken = pieces.values().next()?.taken.clone();
@@ -35,7 +36,7 @@ pub fn whole(pieces: Pieces) -> Option<(Taken, Vec<u8>)> {
     (seconds >= SECONDS_MIN).then(|| (taken.lasting(seconds, gaps), sound))
 }
 
-/// Whether no second of it is missing here.
+/// Whether the chunks of each call epoch have no gaps.
 pub fn is_complete(pieces: &Pieces) -> bool {
     let mut next = BTreeMap::<CallEpoch, u32>::new();
     pieces.keys().all(|(epoch, number)| {
@@ -46,18 +47,19 @@ pub fn is_complete(pieces: &Pieces) -> bool {
     })
 }
 
-/// Whether it is too old to be put into the state by itself: what was told about it before is forgotten, so that one that was removed long ago
-/// would be there again.
+/// Whether the recording is too old to be stored automatically. Its idempotency key has expired, so a recording that
+/// was deleted long ago would reappear.
 pub fn is_outdated(state: &State, taken: &Taken) -> bool {
     state.time.since_ms(taken.said().1) >= KEY_KEPT_MS
 }
 
-/// Whether nobody goes on with it any more: its call is over.
+/// Whether the recording's call has ended, so that no node will continue it.
 pub fn is_left(state: &State, taken: &Taken) -> bool {
     !state.calls.active.contains_key(&taken.said().0)
 }
 
-/// How it gets into the state, a message with the e-mail that its owner wants: once, however many nodes have it. `None`: its tenant is gone.
+/// The idempotent command that stores a recording once, however many nodes have it. For voicemail it also queues the
+/// e-mail notification. `None` if the tenant no longer exists.
 pub fn keep(state: &State, id: TenantId, taken: Taken) -> Option<(Principal, IdempotencyKey, Command)> {
     let tenant = state.tenant(id)?.name.clone();
     let key = IdempotencyKey { key: format!("message {tenant}/{}", taken.id()), body_hash: [0; 32] };
@@ -109,7 +111,7 @@ mod tests {
     fn a_second_of_a_call_has_two_channels() {
         let taken = Taken::Call(Recording::default());
         let pieces: Pieces = [((CallEpoch(1), 0), Piece { taken, sound: vec![1; 32_000] })].into();
-        let Some((Taken::Call(recording), _)) = whole(pieces) else { panic!("it is a call") };
+        let Some((Taken::Call(recording), _)) = whole(pieces) else { panic!("expected a call recording") };
         assert_eq!(recording.seconds, 2);
     }
 }

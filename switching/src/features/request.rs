@@ -1,5 +1,5 @@
-//! What a call asks of the replicated state for a feature. The actors, the simulator and the transcripts all answer
-//! these requests with [`handle`], so a new one needs no change in any of them.
+//! The requests that a call's features make of the replicated state. The actors, the simulator and the transcripts all
+//! answer them with [`handle`], so a new request needs no change in any of them.
 
 use tandem_callflow::{Event, RoomOrder, Setting};
 use tandem_state::Command;
@@ -29,7 +29,7 @@ pub enum Request {
     ToggleRecording { extension: String },
 }
 
-/// What the node does for a [`Request`].
+/// The node's response to a [`Request`].
 #[derive(Debug, Default)]
 pub struct Response {
     /// Goes to the call at once.

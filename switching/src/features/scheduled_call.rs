@@ -1,4 +1,5 @@
-//! The call with which a node keeps an [`Appointment`]: nobody has called, so it is made of an INVITE that was never sent.
+//! Originates the call for a [`ScheduledCall`]: wake-up calls, queue callbacks, conference dial-out, outgoing faxes.
+//! There is no caller, so the call is built from a synthetic INVITE that is never sent.
 
 use jiff::Timestamp;
 use jiff::civil::Time;
@@ -20,16 +21,16 @@ use crate::requests::NewCall;
 use crate::requests::authentication::User;
 use crate::routing::{self, Route};
 
-/// What becomes of a call that the switch makes itself.
+/// The destination of an originated call once it is answered.
 #[derive(Debug, Clone)]
 pub struct Summons {
-    /// Whoever answers first is put through there.
+    /// The call flow that the first leg to answer enters.
     pub place: Place,
-    /// The conversation that it goes on with.
+    /// The interaction that the call continues, for a queue callback.
     pub interaction: Option<InteractionId>,
 }
 
-/// `None`: it is there no more, or leads nowhere now.
+/// Builds the call for a scheduled call. Returns `None` if that or its destination no longer exists.
 pub fn call(known: &Known<'_>, tenant: TenantId, id: &str) -> Option<NewCall> {
     let (one, config) = (known.view.find::<Appointment>(tenant, id)?, known.view.tenant(tenant)?);
     let summons = Summons {
@@ -56,7 +57,7 @@ pub fn call(known: &Known<'_>, tenant: TenantId, id: &str) -> Option<NewCall> {
     })
 }
 
-/// What the one who is called reads on his phone.
+/// The caller ID name that the called phone displays.
 fn name(one: &Appointment) -> String {
     match &one.to {
         Purpose::WakeUp => "Wake-up call".to_owned(),
@@ -67,7 +68,7 @@ fn name(one: &Appointment) -> String {
     }
 }
 
-/// Where whoever answers is put through, of such a call that another node had.
+/// The call flow that the answering leg enters, for an originated call that is being taken over.
 pub(crate) fn summons(state: &State, call: &tandem_state::Call) -> Option<Place> {
     let one = state.find::<Appointment>(call.tenant, &call.appointment)?;
     place(state, call.tenant, state.tenant(call.tenant)?, one)
@@ -102,7 +103,7 @@ fn invite(known: &Known<'_>, domain: &str, (from, to): (&Party, &Party), sent_by
         .ok()
 }
 
-/// When the clock shows this next where the tenant is: `07:30`.
+/// The next occurrence of a time of day such as `07:30` in the tenant's time zone.
 pub(crate) fn next(zone: &str, now: ClusterTime, time: &str) -> Option<ClusterTime> {
     let (zone, time) = (TimeZone::get(zone).ok()?, time.parse::<Time>().ok()?);
     let now = Timestamp::from_millisecond(now.0.try_into().ok()?).ok()?;
@@ -130,7 +131,7 @@ mod tests {
         assert_eq!(
             next("2026-03-28T12:00:00Z", "07:30"),
             Some(at("2026-03-29T05:30:00Z")),
-            "summer has come"
+            "daylight saving time has begun"
         );
         assert_eq!(next("2026-12-25T06:30:00Z", "25:00"), None);
     }

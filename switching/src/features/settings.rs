@@ -1,4 +1,5 @@
-//! What somebody changes at his phone, by a code, for his own extension.
+//! Feature codes that change the caller's own extension: DND, call forwarding, call waiting, caller blocking, speed
+//! dials, hot desking, wake-up calls, and agent login and pause. Also the BLF state of these codes.
 
 use tandem_callflow::{Forwarded, Setting};
 use tandem_state::config::{ANONYMOUS, Appointment, ConfigChange, Extension, Forward, Number, VOICEMAIL};
@@ -9,7 +10,8 @@ use crate::features::scheduled_call;
 use crate::routing;
 use crate::routing::feature_codes::{self, Code};
 
-/// How the log hears of it, and the shipped prompt that tells him what it is now. `None`: it is not his to change.
+/// The built-in prompt that confirms the new value, and the command that changes the setting. `None` if the caller may
+/// not make this change.
 pub(crate) fn set(
     known: &Known<'_>,
     tenant: TenantId,
@@ -43,7 +45,7 @@ pub(crate) fn set(
         }
         Setting::Sit(guest) => {
             let known = state.extension(tenant, number)?;
-            // Whoever sits down at his own phone has only got rid of a guest.
+            // Logging in at the user's own phone only logs the guest out.
             let guest = if guest == number { String::new() } else { guest.clone() };
             Some((switched(!guest.is_empty()), put(state, tenant, Extension { guest, ..known.clone() })?))
         }
@@ -51,7 +53,8 @@ pub(crate) fn set(
         Setting::Forward { to, .. } if !is_there(state, tenant, to) => None,
         Setting::Forward { when, to } => {
             let known = state.extension(tenant, number).filter(|known| {
-                // Nobody would be there to type the PIN; and a thief would go on calling by it when the block is lifted.
+                // A forwarded call cannot ask for the PIN. And forwarding that a fraudster sets during a block would
+                // carry calls once the block is lifted.
                 let may_call = !known.asks_pin && state.block_of(tenant, number).is_none();
                 may_call || routing::outside(state, tenant, to).is_none()
             })?;
@@ -63,7 +66,7 @@ pub(crate) fn set(
     }
 }
 
-/// Whether the lamp of a key with this code is lit at an extension's phones. `None`: the code has no lamp.
+/// Whether a BLF key with this feature code is lit on an extension's phones. `None` if the code has no BLF state.
 pub(crate) fn is_lit(state: &State, tenant: TenantId, number: &str, code: &str) -> Option<bool> {
     let own = state.extension(tenant, number)?;
     let setting = match feature_codes::read(code)? {
@@ -99,7 +102,7 @@ fn destination(forward: &mut Forward, when: Forwarded) -> &mut String {
     }
 }
 
-/// This caller is refused from now on, unless he was.
+/// Blocks this caller, or unblocks it if it was blocked.
 fn refuse(state: &State, tenant: TenantId, number: &str, caller: &str) -> Option<(&'static str, Command)> {
     let mut now = state.extension(tenant, number)?.clone();
     let before = now.refuses.len();
@@ -113,7 +116,7 @@ fn wake_up_id(number: &str) -> String {
     format!("wake-up-{number}")
 }
 
-/// One at a time.
+/// Sets or cancels the extension's single wake-up call.
 fn wake_up(known: &Known<'_>, tenant: TenantId, number: &str, time: &str) -> Option<(&'static str, Command)> {
     let (id, config) = (wake_up_id(number), known.view.tenant(tenant)?);
     let (told, change) = if time.is_empty() {
@@ -127,7 +130,7 @@ fn wake_up(known: &Known<'_>, tenant: TenantId, number: &str, time: &str) -> Opt
     Some((told, Command::Configure { changes: vec![change] }))
 }
 
-/// Whether calls can be sent there: they would be lost otherwise.
+/// Whether calls can be forwarded to this destination. They would be lost otherwise.
 fn is_there(state: &State, tenant: TenantId, to: &str) -> bool {
     let is_own = || state.extension(tenant, to).is_some() || state.find::<Number>(tenant, to).is_some();
     let is_outside = || routing::outside(state, tenant, to).is_some() && !state.is_emergency(tenant, to);
@@ -143,7 +146,7 @@ fn put(state: &State, tenant: TenantId, extension: Extension) -> Option<Command>
     Some(Command::Configure { changes: vec![ConfigChange::put(tenant, extension)] })
 }
 
-/// Whoever serves queues leaves them so, or comes back if he had.
+/// Pauses or logs out a queue agent, or makes the agent available again if already in that state.
 fn attend(state: &State, tenant: TenantId, number: &str, leaves: Absence) -> Option<(&'static str, Command)> {
     if !state.is_agent(tenant, number) {
         return None;
@@ -154,7 +157,7 @@ fn attend(state: &State, tenant: TenantId, number: &str, leaves: Absence) -> Opt
         (Some(known), leaves) => std::mem::discriminant(known) == std::mem::discriminant(leaves),
         (None, _) => false,
     };
-    // Who has gone home does not come back by a pause.
+    // A pause does not log a logged-out agent back in.
     let leaves = if known == Some(&Absence::Away) && !is_back { Absence::Away } else { leaves };
     let told = match (is_back, &leaves) {
         (true, _) => "agent-on",
@@ -186,7 +189,7 @@ mod tests {
         let anonymous = [(); 2].map(|()| dial(Setting::Anonymous).0);
         assert_eq!(anonymous, ["switched-on", "switched-off"]);
         let waiting = [(); 2].map(|()| dial(Setting::CallWaiting).0);
-        assert_eq!(waiting, ["switched-off", "switched-on"], "at first a second call rings");
+        assert_eq!(waiting, ["switched-off", "switched-on"], "call waiting is on by default");
         let forward = |to: &str| Setting::Forward { when: Forwarded::Busy, to: to.into() };
         let there = Forward { busy: "102".into(), ..Forward::default() };
         assert_eq!(dial(forward("102")), ("switched-on", false, Some(there)));
@@ -194,14 +197,14 @@ mod tests {
         let wake_up = |time: &str| Setting::WakeUp(time.to_owned());
         assert_eq!(dial(wake_up("07:30")).0, "switched-on");
         assert_eq!(dial(wake_up("")).0, "switched-off");
-        assert!(set(&node.known(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(), "there is none");
+        assert!(set(&node.known(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(), "no wake-up call is set");
         assert!(
             set(&node.known(&state, 1_000), TenantId(1), "101", &forward("999")).is_none(),
-            "nobody is there"
+            "the destination does not exist"
         );
         assert!(
             set(&node.known(&state, 1_000), TenantId(1), "101", &Setting::Pause).is_none(),
-            "he serves no queue"
+            "the extension is not a queue agent"
         );
     }
 }

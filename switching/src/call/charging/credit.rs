@@ -1,4 +1,4 @@
-//! A call's credit: which attempts still need a reservation, and until when the conversation is paid.
+//! A call's credit: which attempts still need a reservation, and until when the call is paid.
 
 use tandem_state::{Cause, ClusterTime, LegId, Refusal, Reply, STRETCH_S};
 
@@ -17,7 +17,7 @@ pub(super) type Outcome = Option<Result<Reply, Refusal>>;
 pub(in crate::call) struct Credit {
     /// The numbers of the attempts that have no reservation yet.
     unreserved: Vec<u32>,
-    /// Those of them that are in the pending proposal.
+    /// The unreserved attempts that are in the pending proposal.
     requested: Vec<u32>,
     /// INVITEs that wait for their reservation.
     held: Vec<(LegId, Output)>,
@@ -38,12 +38,12 @@ struct PaidTime {
     is_requested: bool,
 }
 
-/// What the call must do when the timer fires.
+/// The action that the call must take when the credit timer fires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Due {
     /// Propose to reserve this many more seconds.
     Extend(u32),
-    /// End the call. A node that was frozen notices this late.
+    /// End the call. `late_ms` is the time since the paid time ended, which matters if the node was stalled.
     HangUp { cause: Cause, late_ms: u64 },
 }
 
@@ -133,7 +133,7 @@ impl Credit {
         Some(Due::Extend(paid.interval_s))
     }
 
-    /// Takes the outcome of [`Due::Extend`], and returns the seconds that were granted.
+    /// Handles the outcome of [`CreditAction::Extend`], and returns the seconds that were granted.
     pub(super) fn extended(&mut self, outcome: Outcome) -> Option<u32> {
         let paid = self.paid.as_mut()?;
         paid.is_requested = false;

@@ -1,4 +1,5 @@
-//! The call as the replicated state keeps it.
+//! Checkpoints: builds the commands that replicate a call's legs, attempts and call flow position through Raft, and
+//! dispatches the outcomes of the call's proposals.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +13,18 @@ use crate::call::leg::{Hold, Leg, Stage};
 use crate::call::{Call, Chore, Phase, Proposal, Ringing};
 use crate::machine::Now;
 
-/// Whether the log is being told of a shape that nothing waits for.
+/// Whether a background checkpoint, one that no SIP message waits for, is in flight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(in crate::call) enum Telling {
     #[default]
     Nothing,
-    /// It is.
     Once,
-    /// And has to be told once more, with this note, for more has changed since.
+    /// One is in flight and the call has changed since, so another must follow with this note.
     Again(Option<CallNote>),
 }
 
 impl Telling {
-    /// More has changed than what is on its way.
+    /// Records that the checkpoint in flight, if any, misses a change.
     pub(in crate::call) fn outdate(&mut self, note: Option<CallNote>) {
         match *self {
             Telling::Nothing => {}
@@ -35,7 +35,7 @@ impl Telling {
 }
 
 impl Call {
-    /// The log's word to a proposal.
+    /// Handles the outcome of a proposal; `None` if it is unknown.
     pub(in crate::call) fn proposed(
         &mut self,
         now: Now,
@@ -43,7 +43,7 @@ impl Call {
         outcome: Option<Result<Reply, Refusal>>,
     ) {
         if matches!(outcome, Some(Err(Refusal::StaleCallEpoch { .. }))) {
-            // It is another node's: this one has only not heard of it yet.
+            // Another node owns the call, and this node has not applied that entry yet.
             return self.lost_by_outcome();
         }
         if outcome.is_none() && matches!(what, Proposal::Answer | Proposal::Shape) {
@@ -62,8 +62,8 @@ impl Call {
         }
     }
 
-    /// Tells the log what the call's shape is now; nothing waits for it. One is on its way at a time: an older one that comes
-    /// after a newer one would undo it.
+    /// Replicates the call's current state in the background. Only one checkpoint is in flight at a time, because an
+    /// older one that commits after a newer one would undo it.
     pub(in crate::call) fn checkpoint(&mut self, note: Option<CallNote>) {
         if self.is_unlogged() {
             return;
@@ -75,7 +75,7 @@ impl Call {
         self.telling.outdate(note);
     }
 
-    /// The log was told of a shape.
+    /// Proposes the answer or the next checkpoint, if either was waiting for the one that was in flight.
     pub(in crate::call) fn told(&mut self) {
         match (std::mem::take(&mut self.telling), &self.phase) {
             (_, Phase::Answering { .. } | Phase::Greeting { is_told: false }) => self.propose_answer(),
@@ -91,7 +91,7 @@ impl Call {
         self.put(Chore::Propose { what, command: Box::new(command) });
     }
 
-    /// The command that makes the call known to the cluster.
+    /// The `CreateCall` command, which adds the call to the replicated state.
     pub(in crate::call) fn create_command(&self) -> Command {
         let call = NewCall {
             id: self.id,
@@ -108,9 +108,10 @@ impl Call {
         Command::CreateCall { node_epoch: self.node_epoch, call, invite: self.kept_invite() }
     }
 
-    /// The call as it begins to ring. Whom it rings is of use with the INVITE alone.
+    /// The call's state for `CreateCall`. The ringing legs are included only if the INVITE is replicated too, because a
+    /// successor cannot use them without it.
     pub(in crate::call) fn begun(&self) -> CallChange {
-        // A call for help may be up before the log can hear of it.
+        // An emergency call may be answered before Raft can commit its creation.
         if matches!(self.phase, Phase::Greeting { .. } | Phase::Talking { .. }) {
             return self.change(Some(CallNote::Answered));
         }
@@ -130,7 +131,7 @@ impl Call {
         (self.keeps_invite && bytes.len() <= INVITE_MAX).then(|| Invite::from(bytes.as_ref()))
     }
 
-    /// What the shape of the call is now.
+    /// The call's current state, for a checkpoint.
     pub(in crate::call) fn change(&self, note: Option<CallNote>) -> CallChange {
         let talking = self.winner();
         let ringing = self.callees.iter().filter(|leg| self.running.is_some() && leg.is_open_attempt());
@@ -140,7 +141,7 @@ impl Call {
             legs: legs.map(|leg| self.leg_record(leg)).collect(),
             legs_gone: self.losers(),
             attempts: self.known_attempts().cloned().collect(),
-            // Who takes a call from a flow ends that.
+            // The call flow ends when a phone answers.
             program: (self.running.is_some() || !self.tries.is_empty()).then(|| self.program()),
             bridge: self.bridge(),
             note,
@@ -154,14 +155,14 @@ impl Call {
         self.winner().map(|winner| bridge(&self.caller, winner)).or_else(alone)
     }
 
-    /// The legs that lost to the winner; the log does not mind to hear of them twice.
+    /// The legs to remove from the replicated state, mostly those that lost to the winner. Removal is idempotent.
     fn losers(&self) -> Vec<LegId> {
         let winner = self.winner().map(|leg| leg.id);
         if !self.keeps_invite || (winner.is_none() && self.running.is_none()) {
             return Vec::new();
         }
         let has_lost = |leg: &&Leg| {
-            // Who puts the caller through is told by a successor too.
+            // The transferor's leg stays, because a successor has to signal to it too.
             let waits = self.has_transferred(leg.id) && leg.stage == Stage::Confirmed;
             Some(leg.id) != winner && (winner.is_some() || !leg.is_open_attempt()) && !waits
         };
@@ -169,17 +170,17 @@ impl Call {
         others.chain(self.gone.iter().copied()).collect()
     }
 
-    /// It rings, and nothing else.
+    /// A change that only sets the phase to ringing.
     pub(in crate::call) fn ringing_change(&self) -> CallChange {
         CallChange { phase: Some(CallPhase::Ringing), note: Some(CallNote::Ringing), ..CallChange::default() }
     }
 
-    /// The last change: the attempt with its end.
+    /// The last change: all attempts with their end times and causes.
     pub(in crate::call) fn final_change(&self) -> CallChange {
         CallChange { attempts: self.attempts().cloned().collect(), ..CallChange::default() }
     }
 
-    /// Ends the attempt, once; the first cause stands.
+    /// Ends the current attempt. If it has already ended, the first cause is kept.
     pub(in crate::call) fn end_attempt(&mut self, at: ClusterTime, cause: Cause) {
         self.attempt.end.get_or_insert(AttemptEnd { at, cause });
     }
@@ -246,7 +247,7 @@ impl Call {
                 remote_cseq: dialog.remote_cseq.unwrap_or_default(),
             },
             media: MediaRecord {
-                // Who only rings is offered anew by another node.
+                // A ringing leg needs no stored SDP: a successor sends a new offer.
                 local_sdp: leg
                     .media
                     .local

@@ -1,5 +1,6 @@
-//! A call that is handed over to another node on purpose. It is *frozen* first: from the proposal on, until the log has said
-//! what became of it, nothing is said for it here, so that at no time two nodes speak.
+//! Planned handover of a call to another node, as for draining or to gather a conference. The call is *frozen* from the
+//! `MoveCall` proposal until its outcome is known, and sends nothing meanwhile, so two nodes never signal for it at
+//! once.
 
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
@@ -8,18 +9,18 @@ use tandem_state::{Cause, Command, Flow, NodeId, Refusal, Reply};
 use crate::call::{Call, Chore, Input, Output, Phase, Proposal};
 use crate::machine::{Machine, Now};
 
-/// A call whose move the log decides on.
+/// The state of a call whose `MoveCall` proposal is undecided.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Frozen {
     to: NodeId,
     waiting: Vec<Input>,
-    /// The outcome was not known: it is asked for again then.
+    /// When to propose the move again after an unknown outcome.
     again_ms: Option<u64>,
 }
 
-/// Inputs that wait at most; later ones are lost as on a lossy link.
+/// The most inputs that are queued while frozen. Further ones are dropped, as on a lossy link.
 const WAITING_MAX: usize = 64;
-/// Wait before a move with an unknown outcome is proposed again.
+/// The delay before a move with an unknown outcome is proposed again.
 const AGAIN_MS: u64 = 1_000;
 
 impl Frozen {
@@ -27,7 +28,7 @@ impl Frozen {
         self.again_ms
     }
 
-    /// What waits and is the new owner's: requests, and why the call is to end, if it is.
+    /// The queued inputs that the new owner must handle: SIP requests, and the cause of a hang-up, if any.
     fn into_legacy(self) -> (Vec<(ServerKey, Message, Flow)>, Option<Cause>) {
         let hang_up = self.waiting.iter().find_map(|input| match input {
             Input::HangUp(cause) => Some(*cause),
@@ -42,7 +43,8 @@ impl Frozen {
 }
 
 impl Call {
-    /// Hands the call over, if it was answered and nothing of it is open just now; who wants it moved asks again.
+    /// Starts the handover if the call is answered and has no pending transaction. Otherwise does nothing, and the
+    /// requester must try again.
     pub(in crate::call) fn hand_over(&mut self, to: NodeId) {
         let talks = matches!(self.phase, Phase::Talking { .. } | Phase::Served { .. });
         let settled = |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none();
@@ -61,7 +63,7 @@ impl Call {
         self.propose_move();
     }
 
-    /// All who are in the caller's room are there.
+    /// Notes the node that hosts the caller's conference.
     pub(in crate::call) fn meets_at(&mut self, node: NodeId) {
         let running = self.running.as_mut().filter(|running| running.seat.is_some());
         running
@@ -69,7 +71,7 @@ impl Call {
             .for_each(|running| running.meets_at = Some(node).filter(|node| *node != self.node));
     }
 
-    /// He goes there as soon as nothing of his call is open.
+    /// Moves the call to its conference's node as soon as it has no pending transaction.
     pub(in crate::call) fn goes_to_meet(&mut self) {
         if let Some(to) =
             self.running.as_ref().and_then(|running| running.meets_at).filter(|_| !self.is_frozen())
@@ -78,7 +80,7 @@ impl Call {
         }
     }
 
-    /// The log decides whether it is this node's still.
+    /// Whether a handover is proposed and not yet decided.
     pub fn is_frozen(&self) -> bool {
         self.frozen.is_some()
     }
@@ -91,7 +93,8 @@ impl Call {
         self.put(Chore::Propose { what: Proposal::Move, command: Box::new(command) });
     }
 
-    /// An input of a call that may be another node's by now: only the log's word counts. Gives back what is to be taken.
+    /// Queues an input while the call is frozen, since another node may already own it. Returns the input if it must be
+    /// handled at once; for a frozen call, these are only the move's outcome and the loss of the call.
     pub(in crate::call) fn unless_frozen(&mut self, input: Input) -> Option<Input> {
         let Some(frozen) = &mut self.frozen else { return Some(input) };
         match input {
@@ -103,11 +106,11 @@ impl Call {
         None
     }
 
-    /// What the log said to the move.
+    /// Handles the outcome of `MoveCall`.
     pub(in crate::call) fn move_decided(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         match outcome {
             Some(Ok(_)) => self.lost_by_outcome(),
-            // It stays here.
+            // The move was refused: the call stays at this node.
             Some(Err(_)) => {
                 self.running.iter_mut().for_each(|running| running.meets_at = None);
                 self.thaw(now);
@@ -133,12 +136,12 @@ impl Call {
         }
     }
 
-    /// The media of a call that moved on purpose carries on until the phones have heard of its new place; what they asked
-    /// meanwhile is passed on.
+    /// Releases the media of a call that this node no longer owns. After a planned handover, the relay keeps running
+    /// until the phones have the new address, and queued requests are forwarded to the new owner.
     pub(in crate::call) fn leave_to_successor(&mut self) {
         match self.frozen.take() {
             Some(frozen) => {
-                // What the switch says itself ends now, or the phone would hear two nodes at once.
+                // Stop locally generated audio, or the phone would hear two nodes at once.
                 if let Some(mut plan) = self.plan_of_flow() {
                     plan.ends.iter_mut().for_each(|end| end.may_receive = false);
                     self.put(Chore::SetMedia(plan));

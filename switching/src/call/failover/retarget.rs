@@ -1,6 +1,6 @@
-//! Each phone of a call that came here, or whose flow is lost, is told where its call is now: by a re-INVITE, again and again
-//! until it knows. Nothing here is in a hurry to end a call: what can't be reached is tried again, for the phones may still
-//! hear each other.
+//! Target refresh after failover. When a call has moved to this node, or a leg's flow node is lost, a re-INVITE gives
+//! each affected phone the new Contact and media address. It is retried until it succeeds. An unreachable phone does
+//! not normally end the call, because the parties may still have audio.
 
 use tandem_media::plan::{EndId, PayloadType};
 use tandem_sip::header::Header;
@@ -14,26 +14,25 @@ use crate::call::leg::{Leg, Stage};
 use crate::machine::Now;
 use crate::routing::Phone;
 
-/// A way to a phone.
+/// A signalling path to a leg's phone: a flow and its local address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Way {
-    /// The flow.
     pub flow: Flow,
-    /// `host:port` of the flow's node as the phone knows it.
+    /// The `host:port` under which the phone knows the flow's node.
     pub sent_by: String,
 }
 
-/// Whether a leg's phone knows where its call is.
+/// The state of a leg's target refresh: the re-INVITE that updates its Contact and SDP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(in crate::call) enum Refresh {
-    /// It does.
+    /// No re-INVITE is needed.
     #[default]
     Done,
-    /// Its turn comes after the other leg's.
+    /// The re-INVITE follows the other leg's.
     Waiting,
-    /// It is told then.
+    /// The re-INVITE is sent at `at_ms`.
     Due { at_ms: u64, tries: u32 },
-    /// Our re-INVITE of this CSeq number is open.
+    /// The re-INVITE with this CSeq number awaits its final response.
     Asked { cseq: u32, tries: u32 },
 }
 
@@ -45,26 +44,27 @@ pub(in crate::call) enum MediaMove {
     None,
     /// The phone has not accepted this node's media address yet. The previous owner may still be relaying.
     Offered,
-    /// It has. From here on the relay sends it keep-alives.
+    /// The phone has accepted the address. From here on the relay sends it keep-alives.
     Accepted,
-    /// It sent no RTP, and a second re-INVITE is under way. That one is not repeated if it fails.
+    /// The phone sent no RTP, and a second re-INVITE is pending. That one is not retried if it fails.
     OfferedAgain,
 }
 
-/// The first wait before a phone is tried again, and the longest.
+/// The first and the longest delay before a re-INVITE is retried.
 const AGAIN_MS: u64 = 1_000;
 const AGAIN_MAX_MS: u64 = 30_000;
-/// After so many re-INVITEs in a row that nobody answered, each given 32 s, a phone on hold counts as gone.
+/// A phone on hold counts as gone after this many consecutive re-INVITEs have timed out, at 32 s each.
 const UNHEARD_MAX: u32 = 3;
-/// A re-INVITE of ours waits so long for what the phone has open itself.
+/// How long the re-INVITE is deferred while another offer/answer exchange or an ACK is pending.
 const BUSY_MS: u64 = 250;
-/// And so long after a 200 that the phone may not have had.
+/// How long the re-INVITE is deferred after a 200 that the phone may not have received before.
 const ANSWERED_MS: u64 = 200;
-/// What a transport that fails stands for (RFC 3261 section 8.1.3.1).
+/// A transport failure is treated as this status (RFC 3261 section 8.1.3.1).
 const UNAVAILABLE: u16 = 503;
 
 impl Call {
-    /// Both at once where nothing can be made worse; else first the one that is harder to reach.
+    /// Starts the re-INVITEs of a takeover. If the previous owner is known to be dead (`is_proven`), both legs get
+    /// theirs at once. Otherwise it may still be relaying, so the leg that is harder to reach goes first.
     pub(in crate::call) fn begin_refresh(&mut self, now: Now, is_proven: bool) {
         let hard = |leg: &Leg| leg.ways.is_empty() || leg.flow.is_connection();
         let callee_first = self.callees.first().is_some_and(hard) && !hard(&self.caller);
@@ -79,20 +79,20 @@ impl Call {
         self.refresh_due(now);
     }
 
-    /// The caller alone can say what the callee is to be told.
+    /// Starts with the caller's re-INVITE, because the callee's ACK needs the caller's SDP answer.
     pub(in crate::call) fn begin_refresh_by_caller(&mut self, now: Now) {
         self.caller.refresh = self.caller_is_due(now);
         self.callees.iter_mut().for_each(|callee| callee.refresh = Refresh::Waiting);
         self.refresh_due(now);
     }
 
-    /// A caller that may only learn of its answer now is told where the call is a moment after that.
+    /// Schedules the caller's re-INVITE, slightly later if its 200 has only just been sent.
     fn caller_is_due(&self, now: Now) -> Refresh {
         let wait_ms = if self.caller.unacknowledged.is_some() { ANSWERED_MS } else { 0 };
         Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 }
     }
 
-    /// Tells each phone whose turn it is.
+    /// Sends each re-INVITE that is due.
     pub(in crate::call) fn refresh_due(&mut self, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
@@ -115,7 +115,7 @@ impl Call {
         }
     }
 
-    /// A phone accepted the new media address and sends nothing to it: it gets the offer again, under a new SDP version.
+    /// Repeats the offer under a new SDP version to a phone that accepted the new media address but sends no RTP to it.
     pub(in crate::call) fn offer_again(&mut self, now: Now, end: EndId) {
         if !self.is_up() {
             return;
@@ -143,12 +143,12 @@ impl Call {
         }
     }
 
-    /// Whether a response or silence is about the re-INVITE by which this leg was told.
+    /// Whether this CSeq number is that of the leg's pending target refresh.
     pub(in crate::call) fn is_refresh(&mut self, id: LegId, number: u32) -> bool {
         self.leg(id).is_some_and(|leg| matches!(leg.refresh, Refresh::Asked { cseq, .. } if cseq == number))
     }
 
-    /// What a phone says to being told.
+    /// Handles a response to a target refresh.
     pub(in crate::call) fn refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
         let Some(leg) = self.leg(id) else { return };
         let Refresh::Asked { tries, .. } = leg.refresh else { return };
@@ -158,14 +158,14 @@ impl Call {
         match message.status().unwrap_or(500) {
             0..=199 => {}
             200..=299 => self.refreshed(now, id, message),
-            // It may not have seen the 200 yet, which goes out once more before it is asked again.
+            // The phone may not have received the 200 yet. It is retransmitted before the next re-INVITE.
             481 if tries == 0 && self.leg(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
                 self.refresh_later(now, id, tries, None);
             }
-            // It has hung up when nobody heard it.
+            // The phone hung up during the outage.
             481 => {
                 if tries > 0 && self.leg(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
-                    // Nobody pays for the time in which we waited, and doubted its first word.
+                    // The time spent on retrying after the first 481 is not billed.
                     self.outage_ms += ANSWERED_MS + AGAIN_MS;
                 }
                 self.leg_over(id);
@@ -179,7 +179,7 @@ impl Call {
                 let wait_ms = self.leg(id).map_or(0, |leg| leg.glare_ms(tries));
                 self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
             }
-            // It was only asked for another codec, or for T.38, and knows where its call is.
+            // The re-INVITE only asked for another codec or for T.38. The phone already has the right target.
             _ if may_refuse => {
                 self.leg(id).map(|leg| leg.settle_switchover(None));
                 self.set_refresh(id, Refresh::Done);
@@ -192,7 +192,7 @@ impl Call {
         }
     }
 
-    /// Nothing was said, or no: it is tried again, by the next way if there is one.
+    /// Handles a re-INVITE that got no final response: it is retried, over the next path if there is one.
     pub(in crate::call) fn refresh_unanswered(&mut self, now: Now, id: LegId) {
         let Some(Refresh::Asked { tries, .. }) = self.leg(id).map(|leg| leg.refresh) else { return };
         if let Some(leg) = self.leg(id) {
@@ -203,8 +203,9 @@ impl Call {
         self.give_up_unheard(now);
     }
 
-    /// On hold, and in a callflow, nobody misses media, so that a call whose phones both are gone would stand until the longest talk is over. The
-    /// phone whose turn was to come when the first knows is told now: no talk can be made worse by that.
+    /// Ends a call whose phones have all stopped responding. On hold and in a call flow no media timeout does that, so
+    /// the call would last until the maximum duration. If only one phone is gone, the leg that was waiting for it gets
+    /// its re-INVITE, since there is no conversation to disturb.
     fn give_up_unheard(&mut self, now: Now) {
         let is_gone = |leg: &Leg| leg.refresh != Refresh::Done && leg.unheard >= UNHEARD_MAX;
         if !(self.is_held() || self.is_served()) || !self.legs_adrift().any(is_gone) {
@@ -220,7 +221,7 @@ impl Call {
     fn refresh_later(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
         self.leg(id).map(|leg| leg.settle_switchover(None));
         if let Some(leg) = self.leg(id).filter(|leg| leg.media_move == MediaMove::OfferedAgain) {
-            // Whether the phone is still there is for the media timeout to find out.
+            // The media timeout detects whether the phone is gone.
             (leg.media_move, leg.refresh) = (MediaMove::Accepted, Refresh::Done);
             return;
         }
@@ -229,7 +230,7 @@ impl Call {
         self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries.saturating_add(1) });
     }
 
-    /// A leg's path is its owner and its flow's node: without the latter its phone is told another Contact. Its media stays.
+    /// Handles the loss of a leg's flow node: the phone gets a new Contact over another path. Its media is unchanged.
     pub(in crate::call) fn flow_lost(&mut self, now: Now, id: LegId, ways: Vec<Way>) {
         if self.leg(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. })) {
             return self.rung_by_lost_flow(now, id, ways);
@@ -248,7 +249,8 @@ impl Call {
         self.refresh_due(now);
     }
 
-    /// What was asked by a flow that is lost has no answer. That says nothing of the phone, and must not end its dialog.
+    /// Fails the requests that were pending on a lost flow with 503. Their timeout would say nothing about the phone,
+    /// and must not end its dialog.
     fn give_up_asking(&mut self, now: Now, id: LegId) {
         if let Some(exchange) = self.asked_exchange(id) {
             self.exchange_refused(now, exchange, UNAVAILABLE);
@@ -259,19 +261,18 @@ impl Call {
         self.leg(id).into_iter().for_each(|leg| leg.question = None);
     }
 
-    /// The legs that talk or ring.
+    /// The legs that are confirmed or ringing.
     pub fn legs_in_use(&self) -> impl Iterator<Item = &Leg> {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
         legs.filter(|leg| matches!(leg.stage, Stage::Confirmed | Stage::Inviting { cancel: None, .. }))
     }
 
-    /// The legs that talk.
     pub fn legs_that_talk(&self) -> impl Iterator<Item = &Leg> {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
         legs.filter(|leg| leg.stage == Stage::Confirmed)
     }
 
-    /// The phone of a leg that does not know where its call is has come back by this way: it is told at once.
+    /// The leg's phone has become reachable over this path. An outstanding target refresh is sent at once.
     pub(in crate::call) fn reachable(&mut self, now: Now, id: LegId, way: Way) {
         let Some(leg) = self.leg(id) else { return };
         if matches!(leg.refresh, Refresh::Done | Refresh::Waiting) {
@@ -285,14 +286,14 @@ impl Call {
         self.refresh_due(now);
     }
 
-    /// The phone knows.
+    /// Handles the 2xx to a target refresh.
     fn refreshed(&mut self, now: Now, id: LegId, message: &Message) {
         let answer = crate::call::signalling::messages::description(message);
         let Some(leg) = self.leg(id) else { return };
         leg.refresh_target(message);
         leg.session_by_answer(now, message);
         if !leg.settle_switchover(answer.as_deref()) {
-            // It has declined the only line: it is offered again what it had.
+            // The phone declined the only media stream: offer it the previous SDP again.
             leg.refresh = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
             return self.acknowledge(id, None);
         }
@@ -323,7 +324,7 @@ impl Call {
         }
     }
 
-    /// Who waited for its turn has it.
+    /// Sends the re-INVITEs that were waiting for the other leg's.
     pub(in crate::call) fn others_are_due(&mut self, now: Now) {
         for leg in std::iter::once(&mut self.caller).chain(&mut self.callees) {
             if leg.refresh == Refresh::Waiting {
@@ -333,7 +334,7 @@ impl Call {
         self.refresh_due(now);
     }
 
-    /// The legs whose phones do not know yet where their call is.
+    /// The legs whose target refresh has not succeeded yet.
     pub fn legs_adrift(&self) -> impl Iterator<Item = &Leg> {
         let talking = self.is_up();
         let legs = std::iter::once(&self.caller).chain(&self.callees).filter(move |_| talking);
@@ -346,7 +347,7 @@ impl Call {
 }
 
 impl Leg {
-    /// Who is at the other end, and where.
+    /// The remote party's number, Contact, flow and trunk.
     pub fn phone(&self) -> Phone<'_> {
         let (number, contact) = (&self.party.number, &self.dialog.remote_target);
         let trunk = self.line.as_deref().map_or("", |line| line.trunk.as_str());
@@ -359,7 +360,7 @@ impl Leg {
         has_moved.then(|| self.agreed_payload().map(crate::call::media::payload)).flatten()
     }
 
-    /// When our next word about the move is due.
+    /// When this leg's next target refresh is due.
     pub(in crate::call) fn refresh_at(&self) -> Option<u64> {
         match self.refresh {
             Refresh::Due { at_ms, .. } => Some(at_ms),
@@ -378,8 +379,8 @@ impl Leg {
         }
     }
 
-    /// RFC 3261 section 14.1: who drew the Call-ID waits 2.1 to 4 s after a glare, the other up to 2 s; by chance, which here is
-    /// the leg's.
+    /// The delay after 491 glare (RFC 3261 section 14.1): 2.1 to 4 s for the owner of the Call-ID, up to 2 s for the
+    /// other side. The leg ID supplies the randomness.
     fn glare_ms(&self, tries: u32) -> u64 {
         let chance = u64::try_from((self.id.0 >> (8 * (tries % 8))) & 0xff).unwrap_or(0);
         match self.direction {
@@ -388,7 +389,7 @@ impl Leg {
         }
     }
 
-    /// What this leg was told last, as an offer from here, of the formats that were agreed.
+    /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.
     pub(in crate::call) fn renewed_offer(&mut self) -> Option<std::sync::Arc<str>> {
         let last = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let theirs = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());

@@ -1,8 +1,8 @@
-//! A call that another node owned goes on here: what is missing is said again, and each phone is told where the call is now
-//! ([`super::retarget`]).
+//! Takeover of an answered call: rebuilds the [`Call`] from the replicated state, resends a 200 or ACK that may be
+//! missing, and starts the re-INVITEs ([`super::retarget`]).
 //!
-//! The dialogs come from the log, so their latest CSeq and description may not be in it: this ownership's numbers begin
-//! with a block of their own, above anything that the former owner can have sent.
+//! The replicated dialogs may lack the latest CSeq and SDP version. Each call epoch therefore has its own block of
+//! numbers, above anything that the previous owner can have sent.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -28,52 +28,51 @@ use crate::machine::Now;
 use crate::routing::caller_id;
 use crate::routing::trunks::Line;
 
-/// What a call is taken over from.
+/// The inputs of [`Call::take_over`].
 #[derive(Debug, Clone)]
 pub struct Takeover {
-    /// Its record, of the new ownership.
+    /// The call's record, with the new epoch.
     pub call: state::Call,
-    /// Its legs, with what was found for each.
+    /// The bridged legs.
     pub legs: Vec<TakenLeg>,
     /// The new owner.
     pub node: NodeId,
-    /// Under which lease.
+    /// The epoch of the new owner's lease.
     pub node_epoch: NodeEpoch,
-    /// The former owner's process has ended. Else the call's media may still run through it, and one phone is told after the
-    /// other, so that a call that works is made no worse.
+    /// The previous owner's process is known to have exited. Otherwise it may still relay the media, so the phones are
+    /// re-INVITEd one after the other to avoid breaking a working call.
     pub is_proven: bool,
-    /// Numbers that shape the call.
     pub settings: Settings,
-    /// What began it, if the log has it: the caller's 200 may be missing.
+    /// The initial INVITE, if it was replicated. It is needed to resend the caller's 200.
     pub invite: Option<Message>,
-    /// The callflow that it is in, with the tenant's domain.
+    /// The call flow position, with the tenant's domain.
     pub place: Option<(Place, String)>,
-    /// Legs that the former owner rang for that, each with a way to its phone.
+    /// The legs that the previous owner rang for the call flow, each with a path to its phone.
     pub rang: Vec<(LegRecord, Way)>,
-    /// Who hears it.
+    /// Set if a supervisor monitors the call.
     pub heard: Option<Heard>,
-    /// More ends of the media session, for [lines beside the sound](crate::call::lines_beside).
+    /// Further media ends, for [extra streams](crate::call::lines_beside) such as video.
     pub spare: Vec<(EndId, SocketAddr)>,
 }
 
 /// A leg that is taken over.
 #[derive(Debug, Clone)]
 pub struct TakenLeg {
-    /// As the log has it.
     pub record: LegRecord,
-    /// Our RTP address towards its phone.
+    /// The local RTP address for this leg.
     pub media: SocketAddr,
-    /// How the phone may be reached now, the best first.
+    /// The paths to the phone, best first.
     pub ways: Vec<Way>,
-    /// The trunk, if a carrier is there.
+    /// The trunk, if the peer is a carrier.
     pub line: Option<Arc<Line>>,
 }
 
-/// A 2xx or an ACK that is younger than this may still be missing (RFC 3261 section 13.3.1.4: 64 T1).
+/// For this long after the answer, the 2xx or its ACK may still be missing (RFC 3261 section 13.3.1.4: 64*T1).
 const UNSETTLED_MS: u64 = 32_000;
 
 impl Call {
-    /// The call as this node goes on with it; its first outputs wait. `None` for one that is neither between two legs nor in a callflow.
+    /// Rebuilds the call at this node, with its first outputs queued. Returns `None` if the call is neither a two-party
+    /// bridge nor in a call flow.
     pub fn take_over(now: Now, takeover: Takeover) -> Option<Call> {
         let Takeover {
             call: record,
@@ -100,7 +99,7 @@ impl Call {
         let callee = callee.map(|callee| taken(callee, EndId(1), block));
         let (is_called, party) = (caller.direction == LegDirection::Out, caller.party.clone());
         let shown = |domain: &str| match &invite {
-            // Who called first has put him through.
+            // The original caller has transferred this party.
             _ if is_called => caller_id::named(&party, domain),
             Some(invite) => caller_id::of_caller(&record.from, domain, invite),
             None => caller_id::named(&record.from, domain),
@@ -185,7 +184,7 @@ impl Call {
             if !is_unanswered {
                 call.acknowledge_again(answered_cseq);
             }
-            // One who put the other through is gone, and the INVITE was his.
+            // After a transfer, the INVITE may belong to the transferor, who has left.
             let is_callers = |invite: &Message| invite.call_id() == call.caller.dialog.call_id;
             invite.filter(is_callers).into_iter().for_each(|invite| call.answer_again(now, invite));
         }
@@ -199,8 +198,8 @@ impl Call {
         Some(call)
     }
 
-    /// The callee's first 2xx has an offer that the caller has not answered, by what the log knows: its ACK waits for that
-    /// answer. True if it is so.
+    /// Delayed offer: holds back the callee's ACK if its first 2xx has an offer that the caller has not answered,
+    /// according to the replicated state. Returns true in that case.
     fn hold_offer(&mut self, cseq: u32) -> bool {
         let is_unanswered = self.caller.media.remote.is_none();
         let callee =
@@ -213,7 +212,7 @@ impl Call {
         true
     }
 
-    /// The callee's first 2xx may be without its ACK.
+    /// Resends the ACK of the callee's first 2xx, which may be missing.
     fn acknowledge_again(&mut self, cseq: u32) {
         let product = self.settings.product.clone();
         let Some(callee) = self.callees.first() else { return };
@@ -224,8 +223,8 @@ impl Call {
         }
     }
 
-    /// The caller may be without its 200, whose Contact was the lost node: it gets one from here, until it acknowledges that or
-    /// knows better where its call is.
+    /// Resends the caller's 200, which may be missing, with this node's Contact. It is retransmitted until the caller
+    /// sends an ACK or accepts the re-INVITE.
     fn answer_again(&mut self, now: Now, invite: Message) {
         let (description, flow) = (self.caller.renewed_offer(), self.caller.flow.clone());
         let response =
@@ -240,8 +239,8 @@ impl Call {
         self.put(Output::Respond { key, message: response });
     }
 
-    /// Legs that a former owner rang: each stops by a CANCEL as that owner would have sent it. Its answer goes to the lost node,
-    /// so that it is sent once; the INVITE's `Expires` ends what it does not reach.
+    /// Cancels the legs that a previous owner rang, with the CANCEL that it would have sent. The response goes to the
+    /// lost node, so the CANCEL is sent only once. If it is lost, the INVITE's `Expires` ends the ringing.
     pub(in crate::call) fn stop_ringing(&mut self, rang: Vec<(LegRecord, Way)>) {
         let product = self.settings.product.clone();
         let block = u32::try_from(self.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
@@ -253,7 +252,7 @@ impl Call {
             let mut leg = taken(TakenLeg { record, media, ways: Vec::new(), line: None }, EndId(0), 0);
             (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
             if leg.answered.is_some() {
-                // He was being asked whether he takes the call.
+                // The callee had answered and was in answer confirmation.
                 leg.dialog.local_cseq = block;
                 let reason = crate::call::signalling::messages::reason(Cause::NodeLost);
                 let bye = leg.request(&Method::Bye, None, Some(&reason), &product);
@@ -270,12 +269,12 @@ impl Call {
     }
 }
 
-/// The caller, and who talks to it.
+/// Splits the legs into the caller and its peer, if any.
 fn sides(legs: Vec<TakenLeg>) -> Option<(TakenLeg, Option<TakenLeg>)> {
     let mut legs = legs.into_iter();
     match (legs.next()?, legs.next(), legs.next()) {
         (mut one, Some(mut other), None) if other.record.direction == LegDirection::In => {
-            // The first end is the caller's.
+            // The first media end is the caller's.
             std::mem::swap(&mut one.media, &mut other.media);
             Some((other, Some(one)))
         }
@@ -284,30 +283,30 @@ fn sides(legs: Vec<TakenLeg>) -> Option<(TakenLeg, Option<TakenLeg>)> {
     }
 }
 
-/// The legs of a call, as the log has them.
+/// The legs of a call in the replicated state.
 pub fn legs_of<'a>(view: &'a State, call: &'a state::Call) -> impl Iterator<Item = &'a LegRecord> {
     call.legs.iter().filter_map(|leg| view.calls.legs.get(leg))
 }
 
-/// What began a call, if the log has it.
+/// The call's initial INVITE, if it was replicated.
 pub fn invite_of(call: &state::Call) -> Option<Message> {
     Message::parse(call.invite.as_ref()?.bytes().to_vec().into()).ok()
 }
 
-/// The call that this very INVITE began, or the one that this CANCEL means, by the log.
+/// Finds the replicated call that this INVITE started, or that this CANCEL refers to.
 pub fn begun_by<'a>(view: &'a State, request: &Message) -> Option<&'a state::Call> {
     let is_it = |invite: &Message| ServerKey::of(invite) == ServerKey::of_invite(request);
     view.calls_from(request.call_id()).find(|call| invite_of(call).as_ref().is_some_and(is_it))
 }
 
-/// `host:port` of a Contact of ours.
+/// The `host:port` of a local Contact.
 fn host_port_of(contact: &str) -> Option<String> {
     let contact = NameAddr::parse(contact).ok()?;
     let uri = Uri::parse(contact.uri).ok()?;
     Some(format!("{}:{}", uri.host, uri.port?))
 }
 
-/// A leg as the log has it, with this ownership's numbers.
+/// Rebuilds a leg from its record, with the CSeq and SDP version blocks of this call epoch.
 fn taken(taken: TakenLeg, end: EndId, epoch: u32) -> Leg {
     let TakenLeg { record, media, ways, line } = taken;
     let block = epoch.saturating_mul(CSEQ_BLOCK);

@@ -1,5 +1,5 @@
-//! Whoever is called far from his desk is asked first: he hears who calls, and takes the call by pressing 1. Until then he hears the switch
-//! alone. A mobile's own voicemail presses nothing, and never gets the call.
+//! Answer confirmation, as for follow-me: the callee hears who is calling and presses 1 to accept. Until then the leg
+//! is not bridged to the caller. A mobile's voicemail sends no DTMF, so it never gets the call.
 
 use tandem_media::plan::{Clip, EndId, EndPlan, NodePlan, Sound};
 use tandem_state::{CallId, Cause, LegId};
@@ -9,32 +9,32 @@ use crate::call::{Call, Phase};
 use crate::machine::Now;
 use crate::refusal;
 
-/// Whether the party of a leg is asked.
+/// The answer confirmation state of a leg.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(in crate::call) enum Asked {
-    /// He has the call by answering.
+    /// Answering takes the call.
     #[default]
     No,
-    /// When he answers.
+    /// The prompt starts when the callee answers.
     Due,
-    /// He has until then to say so.
+    /// The callee has answered and must confirm by this time.
     Until(u64),
 }
 
-/// So long somebody may think.
+/// How long the callee has to confirm.
 const ASKED_MS: u64 = 20_000;
-/// What the name that a caller has said is called in media plans.
+/// The audio source name of the caller's recorded name in media plans.
 pub const NAME: &str = "the caller's name";
-/// A clip that is no other's.
+/// The clip ID of the confirmation prompt, which nothing else uses.
 const CLIP: u32 = u32::MAX;
 
-/// Under which id a caller's name is recorded.
+/// The recording ID of the caller's spoken name.
 pub fn name_of(call: CallId) -> u128 {
     call.0.wrapping_sub(1)
 }
 
 impl Leg {
-    /// Its party has answered, and is asked now whether he takes the call.
+    /// Whether the callee has answered and has yet to confirm.
     pub(in crate::call) fn is_asked(&self) -> bool {
         matches!(self.asked, Asked::Until(_)) && self.stage == Stage::Confirmed
     }
@@ -48,7 +48,7 @@ impl Leg {
 }
 
 impl Call {
-    /// Somebody who is to be asked has answered.
+    /// Starts the confirmation prompt on a leg that has answered. An originated call skips the prompt.
     pub(in crate::call) fn ask_to_take(&mut self, now: Now, id: LegId) {
         self.acknowledge(id, None);
         if self.summons.is_some() {
@@ -62,7 +62,7 @@ impl Call {
             return self.not_taken(now, id, Cause::MediaNotAcceptable);
         }
         self.answer_asked(now, &number);
-        // The others ring on until he has made up his mind.
+        // The other targets keep ringing until the callee has decided.
         if let Phase::Dialling { ring_until_ms, .. } = &mut self.phase {
             *ring_until_ms = (*ring_until_ms).max(until_ms);
         }
@@ -71,12 +71,12 @@ impl Call {
         self.tell_progress();
     }
 
-    /// The one at this end, if he is being asked.
+    /// The leg at this media end, if it has yet to confirm.
     pub(in crate::call) fn asked_at(&self, end: EndId) -> Option<LegId> {
         self.callees.iter().find(|leg| leg.media.end == end && leg.is_asked()).map(|leg| leg.id)
     }
 
-    /// He has pressed a key.
+    /// Handles DTMF during confirmation: 1 accepts the call, any other digit declines it.
     pub(in crate::call) fn asked_pressed(&mut self, now: Now, id: LegId, digit: char) {
         if digit != '1' {
             return self.not_taken(now, id, Cause::Declined);
@@ -85,7 +85,7 @@ impl Call {
         self.won(now, id);
     }
 
-    /// He does not take the call, or has hung up already.
+    /// Fails a leg whose callee did not accept the call or has hung up.
     pub(in crate::call) fn not_taken(&mut self, now: Now, id: LegId, cause: Cause) {
         self.leave(now, id, cause);
         let Some(leg) = self.leg(id) else { return };
@@ -100,7 +100,7 @@ impl Call {
         self.set_media();
     }
 
-    /// Those who say nothing have not taken the call.
+    /// Fails the legs whose confirmation has timed out.
     pub(in crate::call) fn give_up_asked(&mut self, now: Now) {
         let is_due = |leg: &&Leg| leg.asked_until_ms().is_some_and(|until_ms| until_ms <= now.steady_ms);
         let due: Vec<LegId> = self.callees.iter().filter(is_due).map(|leg| leg.id).collect();
@@ -109,7 +109,7 @@ impl Call {
         }
     }
 
-    /// Ends and nodes for those who are being asked.
+    /// The media ends, prompt players and DTMF detectors of the legs that have yet to confirm.
     pub(in crate::call) fn plans_of_asked(&self) -> (Vec<EndPlan>, Vec<NodePlan>) {
         let asked = self.callees.iter().filter(|leg| leg.is_asked());
         let ends: Vec<EndPlan> =

@@ -1,4 +1,4 @@
-//! Calls to emergency numbers: nothing waits long for the log. One that it can't hear of is up all the same, and is told again and again.
+//! Emergency calls connect even if Raft cannot commit them. Their proposals are retried in the background.
 
 use tandem_state::{CallNote, Refusal, Reply};
 
@@ -7,18 +7,18 @@ use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::refusal;
 
-/// The longest wait for the log before both are connected.
+/// The longest wait for the answer's checkpoint before the parties are connected.
 const PATIENCE_MS: u64 = 500;
-/// Wait before it is told once more.
+/// The delay before a proposal is retried.
 const AGAIN_MS: u64 = 2_000;
 
 impl Call {
-    /// No log has it, and nothing waits for that.
+    /// Whether this is an emergency call that is not in the replicated state.
     pub(in crate::call) fn is_unlogged(&self) -> bool {
         self.is_help && self.create != Creation::Created
     }
 
-    /// Somebody answers, and the log may say nothing to that.
+    /// Limits the wait for the answer's checkpoint. A call that began without a quorum does not wait at all.
     pub(in crate::call) fn help_is_there(&mut self, now: Now) {
         if !self.is_help {
             return;
@@ -28,7 +28,7 @@ impl Call {
         self.help_if_due(now);
     }
 
-    /// The log has not heard of the call, or nobody knows.
+    /// Handles a `CreateCall` that was refused or whose outcome is unknown.
     pub(in crate::call) fn help_is_not_logged(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         match outcome {
             Some(Err(Refusal::Exists(_))) => self.create = Creation::Created,
@@ -40,7 +40,7 @@ impl Call {
         }
     }
 
-    /// The log may not have heard what became of it.
+    /// Schedules a retry after a checkpoint with an unknown outcome.
     pub(in crate::call) fn help_is_outdated(&mut self, now: Now) {
         if self.is_help {
             self.help_ms.get_or_insert(now.steady_ms + AGAIN_MS);

@@ -1,7 +1,7 @@
-//! The switch as a fax machine: its caller's leg changes between sound and T.38 (ITU-T T.38 annex D).
+//! Fax termination: switches the caller's leg between G.711 audio and T.38 (ITU-T T.38 annex D).
 //!
-//! The side that receives a fax offers T.38, and the switch accepts it in both roles. After a refusal the fax goes on by
-//! sound. An encrypted leg keeps its sound, because UDPTL would show the pages in the clear.
+//! The receiving side offers T.38, and Tandem accepts it both as sender and as receiver. If the offer is rejected, the
+//! fax continues over audio. An SRTP leg stays on audio, because UDPTL would send the pages unencrypted.
 
 use std::sync::Arc;
 
@@ -15,28 +15,29 @@ use crate::call::leg::{Leg, Stage};
 use crate::call::{Call, Chore};
 use crate::machine::Now;
 
-/// What a fax that is under way does about T.38.
+/// Whether a fax in progress accepts or offers T.38.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::call) enum Faxing {
     Refuses,
     Accepts,
-    /// It accepts, and has yet to make its one offer.
+    /// Accepts T.38, and has yet to send its single offer.
     Offers,
 }
 
-/// A change of a leg's main line. What was agreed stands until the far end accepts it (RFC 3261 section 14.1).
+/// A pending change of a leg's main `m=` line. The negotiated session stays in effect until the peer accepts the change
+/// (RFC 3261 section 14.1).
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Switchover {
     line: Media,
-    /// Our offer, once it is sent.
+    /// The local offer, once it is sent.
     offer: Option<Arc<str>>,
 }
 
-/// Between the answer and our offer: the calls of carriers on the way have their ACK by then.
+/// The delay between the answer and the T.38 offer, so that the ACK has passed all intermediate carriers.
 const OFFER_AFTER_MS: u64 = 1_000;
 
 impl Call {
-    /// A step sends a fax, or takes one.
+    /// Starts sending or receiving a fax for a call flow step.
     pub(in crate::call) fn begin_fax(&mut self, now: Now, fax: Fax) {
         let is_encrypted = self.caller.media.key.is_some() || self.caller.media.browser.is_some();
         let faxing = match (fax.g711_only || is_encrypted, fax.sends.is_empty()) {
@@ -50,7 +51,7 @@ impl Call {
         self.put(Chore::Fax(fax));
     }
 
-    /// Offers T.38 for a fax that is to come, and sound for what the switch says after a fax.
+    /// Offers T.38 for an incoming fax, or audio for the prompts that follow a fax.
     pub(in crate::call) fn offer_switchover(&mut self, now: Now) {
         let leg = &mut self.caller;
         let Some(running) = self.running.as_mut().filter(|running| running.is_heard) else { return };
@@ -72,7 +73,7 @@ impl Call {
         leg.refresh = Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 };
     }
 
-    /// A change to T.38 would break the fax from now on.
+    /// The fax terminals have negotiated a modem over audio. A later switch to T.38 would break the fax.
     pub(in crate::call) fn fax_agreed(&mut self) {
         if self.accepts_t38() && self.caller.t38().is_none() {
             self.running.iter_mut().for_each(|running| running.faxing = Some(Faxing::Refuses));
@@ -87,7 +88,7 @@ impl Call {
 }
 
 impl Leg {
-    /// What its far end has agreed to, if T.38 has taken the place of its sound.
+    /// The peer's T.38 parameters, if T.38 has replaced the leg's audio.
     pub(in crate::call) fn t38(&self) -> Option<T38> {
         let said = self.media.remote.as_deref().filter(|said| said.contains("\nm=image"))?;
         let Terms { bit_rate, datagram_max, is_redundant } =
@@ -95,7 +96,7 @@ impl Leg {
         Some(T38 { bit_rate, datagram_max: if is_redundant { datagram_max } else { 0 } })
     }
 
-    /// The answer to its far end's offer of T.38, with all other lines declined. `None`: it has offered none.
+    /// The SDP answer to the peer's T.38 offer, with all other streams declined. `None` if T.38 was not offered.
     pub(in crate::call) fn answer_t38(&mut self) -> Option<Arc<str>> {
         let mut offer = Sdp::parse(self.media.remote.as_deref()?).ok()?;
         let at = offer.media.iter().position(|line| line.is_fax() && line.port != 0)?;
@@ -112,7 +113,7 @@ impl Leg {
         Some(self.say(answer))
     }
 
-    /// The offer of a change that is wanted: the new line in the place of the old one (RFC 3264 section 8.3.3).
+    /// The SDP offer for a pending switchover: the new `m=` line replaces the old one (RFC 3264 section 8.3.3).
     pub(in crate::call) fn switchover_offer(&mut self) -> Option<Arc<str>> {
         let line = self.switchover.as_ref()?.line.clone();
         let agreed = self.media.local.clone()?;
@@ -125,7 +126,7 @@ impl Leg {
         Some(offer)
     }
 
-    /// Ends a change by the description in its 2xx, if there was one. False: a change was offered and is not accepted.
+    /// Completes a switchover with the SDP of its 2xx, if any. Returns false if one was offered and not accepted.
     pub(in crate::call) fn settle_switchover(&mut self, answer: Option<&str>) -> bool {
         let Some(wanted) = self.switchover.take() else { return true };
         let is_accepted = answer.and_then(main_line).is_some_and(|line| line.kind == wanted.line.kind);
@@ -137,17 +138,17 @@ impl Leg {
         is_accepted
     }
 
-    /// The fax is over before its offer was sent.
+    /// Drops a T.38 offer that is still unsent when the fax ends.
     pub(in crate::call) fn withdraw_t38(&mut self) {
         if self.switchover.as_ref().is_some_and(|wanted| wanted.line.is_fax()) {
             self.withdraw_switchover();
         }
     }
 
-    /// A change that waits for its turn is not needed any more.
+    /// Drops a switchover whose re-INVITE has not been sent yet.
     fn withdraw_switchover(&mut self) {
         if matches!(self.refresh, Refresh::Due { .. }) && self.switchover.take().is_some() {
-            // Else the re-INVITE has more to say than this.
+            // A mandatory re-INVITE is still needed for the target refresh.
             if std::mem::take(&mut self.may_refuse) {
                 self.refresh = Refresh::Done;
             }

@@ -1,5 +1,6 @@
-//! A leg whose far end is another call of this switch ([`crate::features::linked_calls`]). Both calls may come to other nodes at one time, and each then says
-//! where it is. That is answered here: the parties at both ends hear of their own call alone.
+//! A link leg, whose peer is another Tandem call ([`crate::features::linked_calls`]). Both calls may fail over at the
+//! same time, and each then sends a re-INVITE. These are answered locally, so each phone sees only the re-INVITEs of
+//! its own call.
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -18,12 +19,12 @@ impl Leg {
         linked_calls::is_to_itself(&self.flow)
     }
 
-    /// Codes are for people of the tenant. Who is behind another call is asked there.
+    /// In-call feature codes are only for the tenant's extensions. A party behind a link uses them in its own call.
     pub(in crate::call) fn may_key(&self) -> bool {
         self.line.is_none() && !self.is_link()
     }
 
-    /// The other call says only where it is now.
+    /// Whether an offer on a link only retargets the other call, without new streams, formats or directions.
     pub(in crate::call) fn is_where_another_call_went(&self, offer: &Message) -> bool {
         let read = |text: &str| Sdp::parse(text).ok();
         let said = crate::call::signalling::messages::description(offer).and_then(|said| read(&said));
@@ -53,7 +54,7 @@ impl Call {
         let own = leg.media.local.clone().unwrap_or_default();
         leg.media.remote = crate::call::signalling::messages::description(offer);
         leg.refresh_target(offer);
-        // Whoever waits goes on waiting.
+        // Keep the hold state.
         let direction = Sdp::parse(&own).ok().and_then(|own| Some(own.direction(own.audio()?)));
         let direction = direction.unwrap_or(Direction::SendRecv);
         let said = leg.answer_by(&own, direction).then(|| leg.media.local.clone()).flatten();
@@ -64,7 +65,8 @@ impl Call {
         if *offer.method() == Method::Invite {
             leg.await_ack(now.steady_ms, key.clone(), message.clone(), offer.cseq().number);
         }
-        // It hears by this answer where this call is. Both may say so at once: neither offer changes what was agreed.
+        // This answer also gives the other call the current target. Both calls may retarget at once, since neither
+        // offer changes the negotiated session.
         if !matches!(leg.refresh, Refresh::Asked { .. }) {
             leg.refresh = Refresh::Done;
         }

@@ -1,4 +1,4 @@
-//! A supervisor hears two who talk, and may speak to one of them, or to both.
+//! Call monitoring: a supervisor listens to a two-party call, whispers to the agent, barges in, or takes the call over.
 
 use tandem_callflow::Joins;
 use tandem_media::plan::{Hears, MediaPlan, NodePlan, RoomId, Says};
@@ -10,24 +10,24 @@ use crate::call::leg::Leg;
 use crate::call::{Call, Phase};
 use crate::machine::Now;
 
-/// Who hears a call, as far as that matters to it.
+/// How a call is being monitored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Heard {
-    /// For whose sake.
+    /// The extension of the monitored agent.
     pub agent: String,
-    /// How the supervisor takes part.
+    /// Listen, whisper or barge.
     pub joins: Joins,
-    /// The agent is told when it begins.
+    /// The agent hears a beep when monitoring starts.
     pub is_told: bool,
 }
 
-/// Where a call's parties and its supervisors meet.
+/// The conference that mixes a monitored call with its supervisors.
 pub(in crate::call) fn room_of(call: CallId) -> RoomId {
     RoomId(format!("call {call}").into())
 }
 
 impl Call {
-    /// Somebody hears this call from now on, or otherwise than before, or nobody does.
+    /// Starts, changes or stops the monitoring of this call.
     pub(in crate::call) fn is_heard(&mut self, heard: Option<Heard>) {
         if self.heard == heard {
             return;
@@ -44,7 +44,8 @@ impl Call {
         }
     }
 
-    /// Both parties have a seat where their supervisor is. Whoever hears him hears the other one there too; else they hear each other as before.
+    /// Adds both parties to the supervisor's conference. A party that hears the supervisor also gets its peer's audio
+    /// from the mix; otherwise the direct relay stays.
     pub(in crate::call) fn heard_into(&self, plan: &mut MediaPlan, heard: &Heard, legs: [&Leg; 2]) {
         for leg in legs {
             let (end, is_agent) = (leg.media.end, leg.party.number == heard.agent);
@@ -70,7 +71,7 @@ impl Call {
         }
     }
 
-    /// This call's caller takes the place of somebody who talks to this leg: of the leg itself.
+    /// Makes this call's caller replace `leg` in another call, as when a supervisor takes over from an agent.
     pub(in crate::call) fn take_place_of(&mut self, now: Now, leg: LegId) {
         let Some(domain) = self.running.take().map(|running| running.domain()) else { return };
         let party = self.caller.party.clone();

@@ -1,4 +1,4 @@
-//! A call that the switch makes itself: nobody has called. Who answers first is its caller from then on, and hears where he is put through.
+//! Originated calls, which have no incoming INVITE. The first leg to answer becomes the caller and enters a call flow.
 
 use tandem_state::{CallNote, Cause};
 
@@ -8,7 +8,8 @@ use crate::call::{Call, Creation};
 use crate::machine::Now;
 
 impl Call {
-    /// Whoever has answered is put through, once the log knows the call: it is asked there who he is.
+    /// Sends the answered leg into its call flow. This waits until the call is in the replicated state, where the
+    /// flow's steps look the caller up.
     pub(in crate::call) fn put_through_summoned(&mut self, now: Now) {
         let is_he = |leg: &&Leg| leg.stage == Stage::Confirmed && leg.asked == Asked::Due;
         let Some(id) = self.callees.iter().find(is_he).map(|leg| leg.id) else { return };

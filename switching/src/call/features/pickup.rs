@@ -1,4 +1,4 @@
-//! Somebody takes a call by an INVITE of his own: one that rings at a colleague's, or one that waits.
+//! Call pickup: a phone's own INVITE takes a ringing or parked call, or replaces one party of a connected call.
 
 use std::net::SocketAddr;
 
@@ -17,29 +17,26 @@ use crate::call::{Call, Creation, Output, Phase, Settings};
 use crate::endpoint::nat::way_of_requests;
 use crate::machine::Now;
 
-/// Who takes the call.
+/// The party that picks a call up, with its INVITE.
 #[derive(Debug, Clone)]
 pub struct Joiner {
-    /// His leg.
     pub leg: LegId,
-    /// Who he is.
     pub party: Party,
-    /// What he says.
     pub invite: Message,
-    /// Its server transaction.
+    /// The INVITE's server transaction.
     pub key: ServerKey,
-    /// How it came.
+    /// The flow on which the INVITE arrived.
     pub flow: Flow,
-    /// `host:port` that he knows.
+    /// The `host:port` under which the phone knows this node.
     pub sent_by: String,
-    /// His end of the media session, and our address there.
+    /// The leg's media end and its local RTP address.
     pub media: (EndId, SocketAddr),
-    /// Whose place he takes, of two who talk.
+    /// The leg of a connected call that this one replaces.
     pub instead_of: Option<LegId>,
 }
 
 impl Call {
-    /// The caller talks to him, if he is still to be had.
+    /// Connects the caller to the new leg, or rejects that leg if the call cannot be picked up any more.
     pub(in crate::call) fn joined(&mut self, now: Now, joiner: Joiner) {
         let id = joiner.leg;
         if let Some(former) = joiner.instead_of {
@@ -88,13 +85,13 @@ impl Call {
         }
     }
 
-    /// One of two who talk leaves the other one to him. Whoever was called is called still, which is no attempt of its own.
+    /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
     fn joined_instead(&mut self, now: Now, joiner: Joiner, former: LegId) {
         let id = joiner.leg;
         let Some(mut leg) = leg_of(joiner, &self.settings) else { return };
         leg.count_from(self.epoch);
         self.callees.push(leg);
-        // Whoever leaves need not hear any more where the call is.
+        // The replaced leg's pending target refresh does not matter.
         let is_moving = self.legs_adrift().any(|leg| leg.id != former);
         let is_free = self.exchange.is_none() && self.transfer.is_none() && !is_moving;
         let winner = match self.phase {
@@ -118,17 +115,18 @@ impl Call {
         self.agreed();
     }
 
-    /// This callee is the caller from now on, and the caller a callee.
+    /// Swaps the roles of this callee and the caller.
     pub(in crate::call) fn call_from(&mut self, id: LegId) {
         if let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) {
             std::mem::swap(&mut self.caller, leg);
         }
     }
 
-    /// Both have offered, or the switch has agreed with the caller already: each is answered with what the other one has too.
+    /// Answers the new leg's offer, and the caller's if it is still open, with the codecs that both share. Returns
+    /// false if there are none.
     fn agrees_with(&mut self, id: LegId) -> bool {
         let is_answered = self.caller.stage == Stage::Confirmed;
-        // Whoever was called said himself what he speaks.
+        // On a leg that Tandem called, the remote SDP lists the party's codecs.
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let known = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
         let Some(known) = known.clone() else { return false };
@@ -140,7 +138,7 @@ impl Call {
         is_answered || self.caller.answer_with(&theirs)
     }
 
-    /// He hears that the call is his.
+    /// Sends the 200 to the INVITE that picked the call up.
     pub(in crate::call) fn answer_joiner(&mut self, now: Now, id: LegId) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg(id) else { return };
@@ -157,12 +155,12 @@ impl Call {
 }
 
 impl Leg {
-    /// Answers this far end's offer with the codecs that are in `theirs` too; false when there is none.
+    /// Answers the peer's offer with the codecs that are also in the SDP `theirs`. Returns false if there are none.
     pub(in crate::call) fn answer_with(&mut self, theirs: &str) -> bool {
         self.answer_by(theirs, Direction::SendRecv)
     }
 
-    /// The same, sending and listening as this says.
+    /// Like [`Self::answer_with`], with the given media direction.
     pub(in crate::call) fn answer_by(&mut self, theirs: &str, direction: Direction) -> bool {
         let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
         let Some((offer, theirs)) = offer.zip(Sdp::parse(theirs).ok()) else { return false };
@@ -173,7 +171,7 @@ impl Leg {
     }
 }
 
-/// `None`: nothing can be said to him.
+/// Builds the new leg. Returns `None` if the INVITE cannot form a dialog.
 fn leg_of(joiner: Joiner, settings: &Settings) -> Option<Leg> {
     let Joiner { leg: id, party, invite, key, flow, sent_by, media: (end, here), .. } = joiner;
     let mut dialog = Dialog::uas(&invite, &id.to_string()).ok()?;

@@ -34,7 +34,7 @@ impl Call {
         }
     }
 
-    /// Begins and ends parts to match the call's present parties.
+    /// Begins and ends parts to match the call's current parties.
     pub(in crate::call) fn update_recording(&mut self, now: Now) {
         let peer = match self.phase {
             _ if !self.recorder.is_enabled() => None,

@@ -1,8 +1,8 @@
-//! Transfer (RFC 3515, RFC 5589): one of two who talk puts the other one through to somebody, by the button of his phone. The switch
-//! carries that out itself; nobody else sees a REFER.
+//! Blind and attended transfer, by REFER (RFC 3515, RFC 5589) or by the DTMF code `*2`. Tandem handles the REFER itself
+//! and never forwards it.
 //!
-//! Who is put through becomes the caller, and hears ringing. Whoever did it stays until somebody answers, and has the other one back
-//! if nobody does. If he has hung up by then, he is rung again.
+//! The transferee becomes the caller and hears ringback. The transferor stays until the target answers, and is
+//! reconnected if the transfer fails. A transferor that has hung up by then is recalled.
 
 use tandem_callflow::Event;
 use tandem_sip::header::Header;
@@ -22,46 +22,45 @@ use crate::machine::Now;
 use crate::refusal;
 use crate::routing::caller_id;
 
-/// A transfer under way.
+/// A transfer in progress.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Transfer {
-    /// By this leg.
+    /// The transferor's leg.
     by: LegId,
-    /// Its party.
+    /// The transferor.
     pub(in crate::call) party: Party,
-    /// CSeq of its REFER; `None` when keys did it.
+    /// The CSeq of the REFER; `None` for a transfer by DTMF.
     refer: Option<u32>,
-    /// Who is wanted talks to this leg in another call, the consultation.
+    /// Attended transfer: the transferor's leg in the consultation call, whose peer is the target.
     pub(in crate::call) replaces: Option<LegId>,
-    /// Nobody answered, and who transferred is rung again.
+    /// The target did not answer, and the transferor is being recalled.
     is_recall: bool,
 }
 
 impl Transfer {
-    /// The caller takes the place of this leg in another call. If that fails, his own is over.
+    /// A transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
     pub(in crate::call) fn in_place_of(leg: LegId, party: Party) -> Transfer {
         Transfer { by: leg, party, refer: None, replaces: Some(leg), is_recall: true }
     }
 }
 
-/// What is pressed to put somebody through: this, the number, and `#`.
+/// The DTMF transfer code, which is followed by the number and `#`.
 const CODE: &str = "*2";
-/// What is pressed to record the call, or to pause that.
+/// The DTMF code that starts or pauses call recording.
 const TAPE: &str = "*1";
-/// Keys that are further apart are no code.
+/// The inter-digit timeout of a code.
 const APART_MS: u64 = 5_000;
-/// The longest number.
+/// The most digits of a transfer target.
 const NUMBER_MAX: usize = 32;
 
-/// What keys say that somebody pressed while he talks.
+/// An in-call DTMF feature code.
 enum Code {
-    /// The other one goes to this number.
+    /// Transfers the other party to this number.
     Transfer(String),
-    /// The call is recorded, or no longer.
     Tape,
 }
 
-/// Keys that somebody pressed while he talks.
+/// Collects a connected party's DTMF digits until they form a feature code.
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Keyed {
     keys: String,
@@ -69,7 +68,7 @@ pub(in crate::call) struct Keyed {
 }
 
 impl Keyed {
-    /// The code, once it is there.
+    /// Adds a digit, and returns the code once it is complete.
     fn press(&mut self, now: Now, key: char) -> Option<Code> {
         if now.steady_ms.saturating_sub(self.last_ms) > APART_MS || key == '*' {
             self.keys.clear();
@@ -93,7 +92,7 @@ impl Keyed {
     }
 }
 
-/// Whom a REFER names.
+/// The transfer target that a REFER names.
 struct Wanted {
     number: String,
     replaces: Option<LegId>,
@@ -104,12 +103,12 @@ impl Call {
         let Some(wanted) = wanted(request) else { return self.refuse(id, key, request, 400, None) };
         let Some(leg) = self.leg(id) else { return };
         if leg.line.is_some() {
-            // A carrier has no one here to put through.
+            // Carriers may not transfer calls.
             return self.refuse(id, key, request, 403, None);
         }
         let party = leg.party.clone();
         let Phase::Talking { winner, .. } = self.phase else {
-            // Whoever hears the switch has nobody to put through.
+            // A caller in a call flow has no peer to transfer.
             let (status, retry_after) = if self.is_served() { (403, None) } else { (500, Some(1)) };
             return self.refuse(id, key, request, status, retry_after);
         };
@@ -127,7 +126,7 @@ impl Call {
         self.exchange.is_some() || self.is_moving() || self.create != Creation::Created
     }
 
-    /// Somebody who talks has pressed a key.
+    /// Handles DTMF from a connected party.
     pub(in crate::call) fn keyed(&mut self, now: Now, id: LegId, digit: char) {
         let Some(leg) = self.leg(id).filter(|leg| leg.may_key()) else { return };
         let number = match leg.keyed.press(now, digit) {
@@ -143,7 +142,7 @@ impl Call {
         }
     }
 
-    /// This leg puts the other one through.
+    /// Starts the transfer of the peer of leg `id`.
     fn leave_to_others(&mut self, now: Now, id: LegId, winner: LegId, place: Place) {
         let own = self.leg(id).and_then(|leg| {
             Some(NameAddr::parse(&leg.dialog.remote).ok()?.parse_uri().ok()?.host.to_owned())
@@ -154,7 +153,7 @@ impl Call {
         self.put_through(now, place, own.unwrap_or_default());
     }
 
-    /// The caller hears the switch from now on, which rings somebody for him.
+    /// Sends the answered caller into the call flow at `position`.
     pub(in crate::call) fn put_through(&mut self, now: Now, place: Place, domain: String) {
         let shown = caller_id::named(&self.caller.party, &domain);
         self.phase = Phase::Served { until_ms: self.end_ms(now) };
@@ -162,19 +161,19 @@ impl Call {
         self.run(now, Event::Began);
     }
 
-    /// Whether this leg put the caller through, and waits for what becomes of it.
+    /// Whether this leg is the transferor of a transfer in progress.
     pub(in crate::call) fn has_transferred(&self, id: LegId) -> bool {
         self.transfer.as_ref().is_some_and(|transfer| transfer.by == id && !transfer.is_recall)
     }
 
-    /// Who transferred has hung up: the caller stays. If it was he who had been called, that is over.
+    /// The transferor has hung up, and the call continues. If the transferor was the callee, its attempt ends.
     pub(in crate::call) fn transferor_left(&mut self, now: Now, id: LegId) {
         self.leg_over(id);
         let party = self.transfer.as_ref().map(|transfer| transfer.party.clone()).unwrap_or_default();
         self.end_talks(now.cluster, |to| to.number == party.number);
     }
 
-    /// Somebody took the caller: who put him through is done.
+    /// Completes a transfer: sends the final NOTIFY and hangs up the transferor.
     pub(in crate::call) fn transferred(&mut self, now: Now) {
         if let Some(transfer) = &self.transfer {
             let by = transfer.by;
@@ -184,7 +183,7 @@ impl Call {
         }
     }
 
-    /// Nobody answered: who put the caller through has him back, or is rung for him.
+    /// The target did not answer: reconnects the transferor, or recalls it once if it has hung up.
     pub(in crate::call) fn transfer_failed(&mut self, now: Now, cause: Cause) {
         let status = refusal::answer_in(self.direction, cause).status;
         self.tell_of_transfer(&format!("{status} {}", reason_phrase(status)), true);
@@ -204,7 +203,7 @@ impl Call {
         self.put_through(now, place, domain);
     }
 
-    /// A former owner was putting the caller through: who wanted that is left, and rung again if nobody answers.
+    /// Resumes a transfer after a takeover. The transferor is hung up, and recalled if the target does not answer.
     pub(in crate::call) fn goes_on_transferring(&mut self, rang: &[(LegRecord, Way)]) {
         if self.running.as_ref().is_some_and(|running| running.place.is_put_through()) {
             let by = rang.iter().find(|(leg, _)| leg.answered.is_some());
@@ -226,7 +225,8 @@ impl Call {
     }
 }
 
-/// `Refer-To: <sip:103@acme.example>`; with `?Replaces=` behind it, the one who talks to the leg that our tag in there names.
+/// Parses `Refer-To: <sip:103@acme.example>`. With `?Replaces=`, the `to-tag` is the ID of the consultation leg, and
+/// that leg's peer is the target.
 fn wanted(refer: &Message) -> Option<Wanted> {
     let to = NameAddr::parse(refer.header(Header::ReferTo)?).ok()?;
     let uri = Uri::parse(to.uri).ok()?;

@@ -1,4 +1,5 @@
-//! Where a call is in a callflow: a tenant's, or one of those that the switch has itself.
+//! A call's position in a call flow, and the built-in flows: transfer, call forwarding, parking, queues, conferences,
+//! voicemail, PIN checks, hot desking, fax, and scheduled calls.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,75 +18,79 @@ use tandem_state::{APPOINTMENT, ASKS_PIN, Party, State, StepKind, TenantId};
 
 use crate::machine::Now;
 
-/// Where a call is in a callflow.
+/// A call flow and a call's position in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
     pub(in crate::call) flow: Arc<Callflow>,
     pub(in crate::call) progress: Progress,
-    /// The tenant's, by its IANA name.
+    /// The tenant's IANA time zone.
     zone: String,
-    /// Recordings that were finished on the way here.
+    /// The number of recordings that the call has finished so far.
     pub(in crate::call) recorded: u32,
     /// See [`state::Program::payer`].
     pub(in crate::call) payer: Option<Party>,
 }
 
-/// No tenant's flow can have this name. Its step is called by the number that it rings.
+/// Transfer. The step ID is the target number.
+///
+/// No tenant's flow can have any of the built-in names. Step IDs encode the parameters from which a successor rebuilds
+/// the flow.
 const PUT_THROUGH: &str = "(put through)";
-/// Nor this. Its steps are called by where the caller waits, and by who parked him.
+/// Call parking. The step IDs hold the parking slot and the extension that parked the call.
 const PARKED: &str = "(parked)";
-/// Nor this. Its steps are called by the PBX and the number that takes its calls while it is down, the one that rings first.
+/// PBX failover. The step IDs hold the PBX and its fallback number, starting with the one that the step rings.
 const PBX: &str = "(pbx)";
-/// Nor this. Its step is called by the queue.
+/// A queue. The step ID is its name.
 const QUEUE: &str = "(queue)";
-/// Nor this. Its step is called by the room.
+/// A conference. The step ID is its name.
 const ROOM: &str = "(room)";
-/// Nor this. Its step is called by the extension whom somebody supervises.
+/// Monitoring. The step ID is the monitored extension.
 const SUPERVISE: &str = "(supervise)";
-/// Nor this. Its steps are called by which calls they are for, and by the extension.
+/// Call forwarding. The step IDs hold the forwarding condition and the extension.
 const DIVERTED: &str = "(forwarded)";
-/// Nor this; its step has the same.
+/// A feature code that changes a setting. The step ID is the same string.
 const SET: &str = "(set)";
-/// Nor this. Its steps are called by the queue, and what is wanted of its agents; `accept` stands before the first.
+/// A queue callback. The step IDs hold the queue, skill and level; the first has the prefix `accept`.
 const CALLED_BACK: &str = "(called back)";
-/// Nor this. Its step is called by the number that it rings; `pin` stands before the one that asks for that.
+/// A PIN-protected call. The step ID is the dialled number; the step that asks for the PIN has the prefix `pin`.
 const GUARDED: &str = "(guarded)";
-/// Nor this. Its step is called by the document.
+/// An outgoing fax. The step ID is the document.
 const FAX: &str = "(fax)";
-/// Nor this. Its steps are counted.
+/// A wake-up call. The steps are numbered.
 const WAKE_UP: &str = "(wake-up)";
-/// Nor this; its step has the same.
+/// Voicemail retrieval. The step ID is the same string.
 const MAILBOX: &str = "(mailbox)";
 
-/// So long the switch rings somebody itself.
+/// The ring timeout of an originated call.
 const CALLED: Span = Span::seconds(30);
-/// Who is woken hears it so often.
+/// How often the wake-up prompt is played.
 const SAID: u32 = 3;
 
 impl Place {
-    /// At the start of a tenant's, with the tenant's time zone.
+    /// The start of a flow, with the tenant's time zone.
     pub fn first(flow: Arc<Callflow>, zone: &str) -> Option<Place> {
         let progress = Progress::at(&flow.steps, &flow.start, None)?;
         Some(Place { flow, progress, zone: zone.to_owned(), recorded: 0, payer: None })
     }
 
-    /// A flow that only rings this number: somebody is put through to it.
+    /// A flow that only rings this number, for a transfer.
     pub(crate) fn put_through(number: &str) -> Option<Place> {
         Place::own(PUT_THROUGH, number, Dial { to: vec![number.to_owned()], ..Dial::default() }.into())
     }
 
-    /// A flow that sends a document to a fax.
+    /// A flow that sends a document by fax.
     pub(crate) fn fax(document: &str) -> Option<Place> {
         Place::own(FAX, document, Fax { sends: document.to_owned(), ..Fax::default() }.into())
     }
 
-    /// A flow that rings this number for who knows the PIN.
+    /// A flow that rings `number` after the caller has entered an extension's PIN.
     pub(crate) fn guarded(whose: &str, pin: &str, number: &str) -> Option<Place> {
         let rings = Dial { to: vec![number.to_owned()], ..Dial::default() };
         Place::behind(GUARDED, (whose, pin), number, rings.into())
     }
 
-    /// A flow in which somebody sits down at a phone that is another one's, by his own PIN, or leaves it. `None`: he has none.
+    /// A flow for hot desking: logs in as `guest` after a PIN check, or logs out if `guest` is empty. `None` if that
+    /// extension has no PIN.
     pub(crate) fn sit(state: &State, tenant: TenantId, as_whom: &str) -> Option<Place> {
         let sits = Setting::Sit(as_whom.to_owned());
         if as_whom.is_empty() {
@@ -95,7 +100,7 @@ impl Place {
         Place::behind(SET, (as_whom, pin), SET, sits.into())
     }
 
-    /// A step that only they come to who type this.
+    /// A flow that runs `step` only after the caller has entered the PIN.
     fn behind(name: &str, (whose, pin): (&str, &str), id: &str, step: Step) -> Option<Place> {
         let asked = format!("{ASKS_PIN}{whose}/{id}");
         let mut menu = Step::from(Menu { prompt: "enter-pin".to_owned().into(), ..Menu::default() });
@@ -104,7 +109,7 @@ impl Place {
         Place::first(Arc::new(Callflow { name: name.to_owned(), start: asked, steps }), "UTC")
     }
 
-    /// Where the log has a caller who is to type a PIN.
+    /// Restores the position of a caller who was being asked for a PIN.
     pub(crate) fn at_pin(state: &State, tenant: TenantId, program: &state::Program) -> Option<Place> {
         let own = state.extension(tenant, program.asks_pin_of()?).filter(|own| !own.pin().is_empty())?;
         let place = match program.flow.as_str() {
@@ -114,18 +119,18 @@ impl Place {
         place.map(|place| place.at_step_of(program))
     }
 
-    /// It rings for who knows a PIN.
+    /// Whether this flow dials only after a PIN check.
     pub(in crate::call) fn is_guarded(&self) -> bool {
         self.flow.name == GUARDED
     }
 
-    /// A flow in which the switch itself calls somebody, to keep this appointment.
+    /// A flow that originates the scheduled call `id` to this number.
     pub(crate) fn appointment(id: &str, number: &str) -> Option<Place> {
         let dial = Dial { to: vec![number.to_owned()], ring: Some(CALLED), ..Dial::default() };
         Place::own(APPOINTMENT, id, dial.into())
     }
 
-    /// A flow for somebody whom the switch has called because it is his turn in this queue. A voicemail that answers for him takes no place.
+    /// A flow for a queue callback. The callee must press 1 to enter the queue, so that voicemail takes no place in it.
     pub(crate) fn called_back(queue: &str, skill: &str, level: u32) -> Option<Place> {
         let waits = format!("{queue}/{skill}/{level}");
         let asked = format!("accept/{waits}");
@@ -136,7 +141,7 @@ impl Place {
         Place::first(Arc::new(Callflow { name: CALLED_BACK.to_owned(), start: asked, steps }), "UTC")
     }
 
-    /// A flow that says some times that it is time to get up.
+    /// A flow that plays the wake-up prompt several times.
     pub(crate) fn wake_up() -> Option<Place> {
         let steps = (1..=SAID).map(|number| {
             let mut play = Step::from(Play { prompt: "wake-up".to_owned().into() });
@@ -148,17 +153,18 @@ impl Place {
         Place::first(Arc::new(Callflow { name, start, steps: steps.collect() }), "UTC")
     }
 
-    /// A flow in which callers hear their messages.
+    /// A flow that plays the caller's voicemail.
     pub(crate) fn mailbox() -> Option<Place> {
         Place::own(MAILBOX, MAILBOX, Mailbox {}.into())
     }
 
-    /// A flow in which somebody changes how calls reach him.
+    /// A flow that changes a setting of the caller's extension.
     pub(crate) fn set(setting: Setting) -> Option<Place> {
         Place::own(SET, SET, setting.into())
     }
 
-    /// What a call goes through to an extension that has it go elsewhere, and is busy now perhaps; `None`: it rings there, or nowhere.
+    /// The call forwarding flow of an extension. `None` if it has no forwarding, or is busy and has no forwarding for
+    /// that case.
     pub(crate) fn diverted(extension: &Extension, is_busy: bool) -> Option<Place> {
         let forward = extension.forward.as_deref().filter(|forward| !forward.is_none())?;
         let number = &extension.number;
@@ -184,7 +190,7 @@ impl Place {
         let after = forward.after.unwrap_or(Span::seconds(20));
         let ring = Some(after).filter(|_| !forward.no_answer.is_empty());
         let mut rings = Step::from(Dial { to: vec![number.clone()], ring, ..Dial::default() });
-        // Who declines is as good as busy.
+        // A declined call is treated as busy.
         let outcomes = [
             ("busy", "busy"),
             ("declined", "busy"),
@@ -197,13 +203,13 @@ impl Place {
         Place::first(Arc::new(Callflow { name: DIVERTED.to_owned(), start, steps }), "UTC")
     }
 
-    /// The extension that has this call go elsewhere.
+    /// The extension whose call forwarding flow the call is in.
     pub(crate) fn diverted_by(program: &state::Program) -> Option<&str> {
         let step = program.path.last().filter(|_| program.flow == DIVERTED)?;
         step.id.split_once('/').map(|(_, number)| number)
     }
 
-    /// In the same flow where the log has the call; at its start, if it has lost that step since.
+    /// This flow at the replicated step. The position is unchanged if the flow no longer has that step.
     pub(crate) fn at_step_of(self, program: &state::Program) -> Place {
         let step = program.path.last().and_then(|step| match &step.kind {
             StepKind::Named(stand) => Progress::at(&self.flow.steps, &step.id, Some(stand.clone())),
@@ -212,12 +218,13 @@ impl Place {
         Place { progress: step.unwrap_or(self.progress), recorded: program.recorded, ..self }
     }
 
-    /// The same start, without the steps that the tenant's plans don't come with. `None`: the first step is one of these.
+    /// The start of this flow without the steps that the tenant's plans do not include. `None` if the first step is one
+    /// of those.
     pub(crate) fn within_plans(self, state: &State, tenant: TenantId) -> Option<Place> {
         Place::first(state.within_plans(tenant, self.flow), &self.zone)
     }
 
-    /// The same place, on this bill.
+    /// Sets the party that pays for the flow's outbound calls.
     pub(crate) fn paid_by(self, payer: Option<&Party>) -> Place {
         Place { payer: payer.map(state::bounds::cut_party), ..self }
     }
@@ -235,27 +242,28 @@ impl Place {
         }
     }
 
-    /// The callee has said where his calls go, so he pays for that.
+    /// Whether the callee configured this forwarding, and so pays for it.
     pub(crate) fn is_callees(&self) -> bool {
         [DIVERTED, PBX].contains(&self.flow.name.as_str())
     }
 
-    /// A flow in which a caller waits in this queue.
+    /// A flow that puts the caller in this queue.
     pub(crate) fn queue(name: &str) -> Option<Place> {
         Place::own(QUEUE, name, Wait::in_queue(name).into())
     }
 
-    /// A flow in which a supervisor hears the call of this extension.
+    /// A flow in which a supervisor monitors this extension's call.
     pub(crate) fn supervise(of: &str) -> Option<Place> {
         Place::own(SUPERVISE, of, Supervise(of.to_owned()).into())
     }
 
-    /// A flow in which a caller takes part in this room.
+    /// A flow that puts the caller in this conference.
     pub(crate) fn room(name: &str) -> Option<Place> {
         Place::own(ROOM, name, Meet(name.to_owned()).into())
     }
 
-    /// A flow in which a caller waits until somebody dials this place; now and then who parked him is rung.
+    /// A flow that parks the caller in the slot `place` until it is retrieved, and periodically recalls the extension
+    /// `by`.
     pub(crate) fn parked(place: &str, by: &str) -> Option<Place> {
         let (waits, back) = (format!("{place}/{by}"), format!("{by}/{place}"));
         let (mut hold, dial) =
@@ -267,13 +275,13 @@ impl Place {
         Place::first(Arc::new(Callflow { name: PARKED.to_owned(), start: waits, steps }), "UTC")
     }
 
-    /// A flow that rings a PBX, and where nothing is heard of that, the number that it names; `None`: it names none.
+    /// A flow that rings a PBX, and its `when_down` number if the PBX is unreachable. `None` if it has no such number.
     pub(crate) fn of_pbx(extension: &str, pbx: &Pbx) -> Option<Place> {
         let other = Some(pbx.when_down.as_str()).filter(|number| !number.is_empty())?;
         Place::instead(extension, other)
     }
 
-    /// The PBX that it rings, and the number that takes its calls, if that is what it is for.
+    /// The PBX and its fallback number, if this is a PBX failover flow.
     pub(crate) fn pbx(&self) -> Option<(&str, &str)> {
         self.flow.start.split_once('/').filter(|_| self.flow.name == PBX)
     }
@@ -282,25 +290,25 @@ impl Place {
         let (rings, down) = (format!("{extension}/{other}"), format!("{other}/{extension}"));
         let dial = |to: &str| Step::from(Dial { to: vec![to.to_owned()], ..Dial::default() });
         let (mut first, second) = (dial(extension), dial(other));
-        // Who is busy or does not answer is there.
+        // Busy or no answer shows that the PBX is up.
         first.then = [("unreachable".to_owned(), down.clone())].into();
         let steps = [(rings.clone(), first), (down, second)].into();
         Place::first(Arc::new(Callflow { name: PBX.to_owned(), start: rings, steps }), "UTC")
     }
 
-    /// Whether the log has a call waiting at this place.
+    /// Whether a replicated call is parked in this slot.
     pub(crate) fn is_parked_at(program: &state::Program, place: &str) -> bool {
         let is_there = |step: &state::Step| step.id.split('/').any(|part| part == place);
         program.flow == PARKED && program.path.last().is_some_and(is_there)
     }
 
-    /// The switch's own have one step.
+    /// A built-in flow with one step.
     fn own(name: &str, start: &str, step: Step) -> Option<Place> {
         let (name, steps) = (name.to_owned(), [(start.to_owned(), step)].into());
         Place::first(Arc::new(Callflow { name, start: start.to_owned(), steps }), "UTC")
     }
 
-    /// Where the log has the call; at the start of a flow that has lost that step since.
+    /// Restores a call's position from the replicated state. The flow restarts if it no longer has that step.
     pub fn recorded(flow: Option<Arc<Callflow>>, zone: &str, program: &state::Program) -> Option<Place> {
         let step = program.path.last()?;
         if program.flow == PUT_THROUGH {
@@ -328,7 +336,7 @@ impl Place {
             return Place::mailbox();
         }
         if program.flow == SET || program.flow == GUARDED {
-            // What was changed is: he is told nothing more. Or the PIN that he was to type is gone.
+            // Either the setting was already changed, and the confirmation is skipped, or the PIN has been removed.
             return Place::own(SET, SET, Hangup {}.into());
         }
         if program.flow == QUEUE {
@@ -350,12 +358,12 @@ impl Place {
         Place::first(flow?, zone).map(|first| first.at_step_of(program))
     }
 
-    /// Somebody is put through: no tenant's flow says what comes next.
+    /// Whether this built-in flow only dials, so that no further step follows.
     pub(in crate::call) fn is_put_through(&self) -> bool {
         [PUT_THROUGH, APPOINTMENT, GUARDED].contains(&self.flow.name.as_str())
     }
 
-    /// What a caller would go through who came in now and pressed nothing.
+    /// Simulates the flow for a caller who calls at `now` and sends no DTMF.
     pub(crate) fn rehearsed(
         &self,
         now: Now,
@@ -365,7 +373,7 @@ impl Place {
         rehearse(self.progress.step(), &self.flow.steps, &caller)
     }
 
-    /// What the clock shows where the tenant is.
+    /// The local time in the tenant's time zone.
     pub(in crate::call) fn clock(&self, now: Now) -> DateTime {
         let at = i64::try_from(now.cluster.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         TimeZone::get(&self.zone).unwrap_or(TimeZone::UTC).to_datetime(at.unwrap_or_default())

@@ -1,4 +1,5 @@
-//! A caller in a queue: what the log says of him goes to his callflow's step, once he hears the switch.
+//! Passes a caller's queue status and queue events from the replicated state to the call flow's queue step. Events wait
+//! until the caller is answered.
 
 use tandem_callflow::{Event, Standing, Turn};
 use tandem_state::Cause;
@@ -7,13 +8,13 @@ use crate::call::Call;
 use crate::machine::Now;
 
 impl Call {
-    /// How he stands, as the node sees it.
+    /// Handles the caller's queue status; `None` if the queue no longer exists.
     pub(in crate::call) fn stands(&mut self, now: Now, standing: Option<Standing>) {
         let Some(mut standing) = standing else {
             return self.run(now, Event::Turn(Turn::Over("timeout".to_owned())));
         };
         match standing.turn.take_if(|_| !self.is_served()) {
-            // Nobody has answered him: where nothing follows, he hears why.
+            // The caller is not answered yet. If no step follows, the call is rejected with this cause.
             Some(Turn::Over(why)) => {
                 let cause = if why == "full" { Cause::Busy } else { Cause::NoAnswer };
                 self.running.iter_mut().for_each(|running| running.cause = Some(cause));
@@ -25,16 +26,16 @@ impl Call {
         self.run(now, Event::Standing(standing));
     }
 
-    /// It is his turn, or he waits no longer.
+    /// The caller is offered to agents, or has been turned away from the queue.
     pub(in crate::call) fn turned(&mut self, now: Now, turn: Turn) {
         if self.is_served() {
             return self.run(now, Event::Turn(turn));
         }
-        // He is being answered.
+        // The answer is still in progress.
         self.running.iter_mut().for_each(|running| running.turn = Some(turn.clone()));
     }
 
-    /// He hears the switch now.
+    /// Delivers the queue event that was waiting for the answer.
     pub(in crate::call) fn turns_if_due(&mut self, now: Now) {
         if let Some(turn) = self.running.as_mut().and_then(|running| running.turn.take()) {
             self.run(now, Event::Turn(turn));

@@ -1,4 +1,5 @@
-//! Whom a callflow rings: it names extensions, the node finds their phones, and the flow goes on when nobody answers.
+//! Dialling from a call flow: a step names numbers, the node resolves them to phones or trunks, and the flow continues
+//! if none answers.
 
 use std::net::SocketAddr;
 
@@ -17,35 +18,35 @@ use crate::call::{Call, Chore, Phase, Ringing};
 use crate::machine::Now;
 use crate::refusal;
 
-/// Who is to be rung for a caller who was answered already.
+/// A request to resolve numbers to the targets that a call in progress rings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// For whom.
+    /// The party on whose behalf the numbers are dialled.
     pub from: Party,
-    /// Who called first, if he leads that one on.
+    /// The original caller, if `from` forwards or transfers that caller.
     pub first: Option<Party>,
-    /// Their numbers, as he would dial them.
+    /// The numbers, as `from` would dial them.
     pub to: Vec<String>,
-    /// The caller has typed the PIN that is wanted for it.
+    /// The caller has entered the PIN that outbound calls require.
     pub is_proved: bool,
-    /// `from` has made this call, and it has no way to outside yet: that would be no second call of his.
+    /// `from` made this call and it has no trunk leg yet, so it must not be counted twice against `from`'s call limit.
     pub is_own_call: bool,
-    /// Instead, for this call: the one who talks to this leg of another. He gets the new dialog in place of that one.
+    /// Attended transfer: this call's ID and a leg of another call. The target is that leg's peer, whose dialog the new
+    /// one replaces.
     pub instead_of: Option<(CallId, LegId)>,
-    /// Ends of the media session that are free for them, each with our RTP address.
+    /// Free media ends for the targets, each with its local RTP address.
     pub ends: Vec<(EndId, SocketAddr)>,
 }
 
-/// Extensions that a callflow rings, and what was found of each.
+/// The result of resolving one number.
 #[derive(Debug, Clone)]
 pub struct Sought {
-    /// Who is called.
     pub to: Party,
-    /// Its phones; none if it has none now.
+    /// The targets to ring; empty if none is available.
     pub phones: Vec<SetupTarget>,
-    /// The start of the callflow that the number leads to instead.
+    /// The start of the call flow to which the number leads instead.
     pub place: Option<Place>,
-    /// Why it has no phones that ring, if so.
+    /// The failure cause if `phones` is empty.
     pub cause: Cause,
 }
 
@@ -55,11 +56,11 @@ impl Call {
         self.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
     }
 
-    /// The phones of these extensions are to ring; where they are, the node knows.
+    /// Asks the node to resolve these numbers, so that their phones can be rung.
     pub(in crate::call) fn seek(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
         let until_ms = now.steady_ms.saturating_add(ring_ms);
         match &mut self.phase {
-            // Beside others.
+            // Other targets are already ringing.
             Phase::Dialling { ring_until_ms, .. } if self.callees.iter().any(Leg::is_open_attempt) => {
                 *ring_until_ms = (*ring_until_ms).max(until_ms);
             }
@@ -88,7 +89,8 @@ impl Call {
         self.put(Chore::Seek(Box::new(Wanted { from, first, to, is_proved, is_own_call, instead_of, ends })));
     }
 
-    /// The party that leads the caller on. Its rights and limits count where that leads to outside (decision 0044).
+    /// The party that forwards or transfers the caller. Its permissions and limits apply to a resulting outbound call
+    /// (decision 0044).
     fn payer(&self) -> Option<Party> {
         let redirected = self.running.as_ref().and_then(|running| running.redirected.0.clone());
         let transferred = || self.transfer.as_ref().map(|transfer| transfer.party.clone());
@@ -98,12 +100,12 @@ impl Call {
             let first = if is_callees { &self.to } else { &self.from };
             (!place.is_put_through()).then(|| place.payer.as_ref().unwrap_or(first).clone())
         };
-        // A successor knows it by what was tried before.
+        // After a takeover, the payer is known only from earlier attempts.
         let before = || self.tries.iter().rev().find_map(|attempt| attempt.by.clone());
         redirected.or_else(transferred).or_else(by_flow).or_else(before)
     }
 
-    /// Forgets the legs that are over; others take their places in the media session.
+    /// Drops the legs that have ended, and returns their media ends for reuse.
     pub(in crate::call) fn free_ends(&mut self) -> Vec<(EndId, SocketAddr)> {
         let is_done = |leg: &mut Leg| leg.is_over() && leg.parting.is_none();
         let done: Vec<Leg> = self.callees.extract_if(.., is_done).collect();
@@ -115,11 +117,11 @@ impl Call {
         done.into_iter().map(|leg| (leg.media.end, leg.media.here)).collect()
     }
 
-    /// The phones that are to ring. Each extension is an attempt of its own.
+    /// Rings the resolved targets. Each number is a separate attempt.
     pub(in crate::call) fn found(&mut self, now: Now, sought: Vec<Sought>) {
         let (Some(running), Phase::Dialling { .. }) = (self.running.clone(), &self.phase) else { return };
         if let [Sought { to, place: Some(place), .. }] = &sought[..] {
-            // Where a tenant's flow rings others too, they ring on.
+            // If a tenant's flow is ringing other targets too, they keep ringing.
             let is_alone = running.place.is_put_through();
             if is_alone || !self.callees.iter().any(Leg::is_open_attempt) {
                 return self.lead_into(now, to.clone(), place.clone());
@@ -128,7 +130,7 @@ impl Call {
         let first = self.callees.len();
         for Sought { to, phones, place, cause } in sought {
             let number = self.next_attempt();
-            // The switch itself may answer after that, which is one more.
+            // Leave one attempt for a later local answer.
             if number >= ATTEMPTS_MAX {
                 break;
             }
@@ -138,7 +140,7 @@ impl Call {
             let end = phones.is_empty().then_some(AttemptEnd { at: now.cluster, cause });
             let (start, answer, quality) = (now.cluster, None, None);
             let line = phones.first().and_then(|phone| phone.target.line.as_ref());
-            // Whom the switch has called makes the call that he is put through to.
+            // In an originated call, the party that Tandem called is responsible for the onward call.
             let is_called = self.caller.direction == LegDirection::Out;
             let maker = || self.payer().or_else(|| is_called.then(|| self.from.clone()));
             let is_outside = line.is_some() || (to.number.starts_with('+') && place.is_none());
@@ -150,7 +152,7 @@ impl Call {
                 let mut leg = callee_leg(&running.shown, &running.domain, &to, &phone);
                 leg.count_from(self.epoch);
                 if running.is_asked(&leg) || self.summons.is_some() {
-                    // It hears the switch at first.
+                    // The leg is first connected to Tandem, so it is offered Tandem's codecs.
                     (leg.asked, leg.is_offered_ours) = (Asked::Due, true);
                 }
                 self.callees.push(leg);
@@ -171,7 +173,7 @@ impl Call {
         self.tell_progress();
     }
 
-    /// A caller who is led on to a callflow: nobody has to answer for that.
+    /// Sends the caller into another call flow. No phone has to answer for that.
     fn lead_into(&mut self, now: Now, to: Party, place: Place) {
         if !self.running.as_mut().is_some_and(|running| running.may_be_led_on(now)) {
             return self.finish(now, Cause::Unreachable);
@@ -184,7 +186,7 @@ impl Call {
             let number = transfer.party.number.clone();
             self.end_talks(now.cluster, |to| to.number == number);
         }
-        // One that was not answered yet is, when the flow has something to say.
+        // An unanswered caller is answered when the flow first plays something.
         let was_answered = self.caller.stage == Stage::Confirmed;
         let (number, answer) =
             if was_answered { (self.next_attempt(), Some(now.cluster)) } else { (UNNUMBERED, None) };
@@ -217,7 +219,7 @@ impl Call {
         self.run(now, Event::Began);
     }
 
-    /// Nobody answered: a plain call is over, a callflow goes on.
+    /// No target answered: a plain call ends, and a call flow continues.
     pub(in crate::call) fn dial_over(&mut self, now: Now, cause: Cause) {
         if self.running.is_none() {
             return self.finish(now, cause);
@@ -237,7 +239,7 @@ impl Call {
         }
         let is_pbx = self.running.as_ref().is_some_and(|running| running.place.pbx().is_some());
         let outcome = match cause {
-            // A PBX that says so is not down.
+            // A PBX that rejects the number is not down.
             Cause::UnknownNumber if is_pbx => "declined",
             Cause::Busy => "busy",
             Cause::NoAnswer => "no_answer",
@@ -247,14 +249,14 @@ impl Call {
         self.run(now, Event::Unanswered(outcome));
     }
 
-    /// A phone has taken over a caller who was answered before: both hear each other. Who was agreed with on another codec is asked to
-    /// change it.
+    /// Bridges an already answered caller to the leg that took the call. If their codecs differ, the caller gets a
+    /// re-INVITE.
     pub(in crate::call) fn join(&mut self, now: Now, winner: LegId) {
         self.acknowledge_if_due(winner);
         self.phase = Phase::Talking { winner, until_ms: self.end_ms(now) };
         self.running = None;
         self.answer_joiner(now, winner);
-        // Who took the call himself was told what the caller speaks. But that one may have been told to wait.
+        // A pickup leg was answered with the caller's codecs, but the caller may still be on hold.
         let theirs = self.leg(winner).and_then(|leg| match leg.direction {
             LegDirection::Out => leg.media.remote.clone(),
             LegDirection::In => leg.media.local.clone(),

@@ -1,4 +1,4 @@
-//! A callflow asks a server what comes next.
+//! The webhook requests of a call flow's `http` step.
 
 use tandem_callflow::{Answer, Event, Question};
 
@@ -13,7 +13,7 @@ impl Call {
         self.put(Chore::Question { number, question: Box::new(question) });
     }
 
-    /// An answer to an earlier question comes too late.
+    /// Passes a webhook response to the step. A late response to an earlier request is ignored.
     pub(in crate::call) fn server_answered(&mut self, now: Now, number: u32, answer: Answer) {
         if self.running.as_ref().is_some_and(|running| running.questions == number) {
             self.run(now, Event::Answered(answer));

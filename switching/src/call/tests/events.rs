@@ -1,4 +1,4 @@
-//! What happens to a call besides what its phones say.
+//! Transcript events other than the phones' SIP messages: takeovers, resolved targets, pickup, DTMF and webhooks.
 
 use tandem_callflow::Answer;
 use tandem_media::plan::EndId;
@@ -12,7 +12,7 @@ use super::trunks::paid_line;
 use crate::call::{Call, Input, Interrupted, Joiner, Sought, TakenLeg, Takeover};
 
 impl Bench {
-    /// The call's node is lost, and the next one goes on with the call from what the log has.
+    /// The owner is lost, and the next node takes the call over from the replicated record.
     pub(super) fn moved(&mut self, is_proven: bool) {
         if self.record.as_ref().is_some_and(|record| record.call.bridge.is_empty()) {
             return self.moved_while_it_rang();
@@ -53,7 +53,7 @@ impl Bench {
         self.collect();
     }
 
-    /// The next node rings anew. Each phone has another leg there.
+    /// Takeover of a ringing call: the next node rings each phone again on a new leg.
     pub(super) fn moved_while_it_rang(&mut self) {
         let Some(Record { call, legs, invite: Some(invite) }) = &mut self.record else { return };
         (call.epoch, call.owner) = (CallEpoch(call.epoch.0 + 1), NodeId(call.owner.0 + 1));
@@ -74,8 +74,8 @@ impl Bench {
         self.collect();
     }
 
-    /// `found 102=102a,102b 103=`: phones of the extensions that a callflow rings, each by a leg of its own; with `paid` they are outside, and that
-    /// costs something.
+    /// `found 102=102a,102b 103=`: resolves the extensions that a call flow rings to phones, each on a new leg. With
+    /// `paid`, they are charged PSTN targets.
     pub(super) fn found(&mut self, words: &[&str]) {
         self.rung += 1;
         let mut sought = Vec::new();
@@ -90,7 +90,7 @@ impl Bench {
                 let invite = self.phones[0].clone().try_request("INVITE", &Words::default()).unwrap();
                 let targets = self.setup(invite.clone(), ServerKey::of(&invite), 1).targets;
                 let line = words.contains(&"paid").then(paid_line);
-                let mut phone = targets.into_iter().find(|target| target.leg == leg).expect("it is one");
+                let mut phone = targets.into_iter().find(|target| target.leg == leg).expect("the phone is a target");
                 phone.target.line = line;
                 phones.push(phone);
             }
@@ -133,7 +133,7 @@ impl Bench {
         self.input(Input::ServerAnswered { number: self.asked, answer });
     }
 
-    /// A phone registers at the call's node.
+    /// A phone registers again, which gives the call a new path to it.
     pub(super) fn is_back(&mut self, name: &str) {
         let phone = &self.phones[self.phone_at(name)];
         let (leg, way) = (phone.leg, way(NodeId(9), &self.flow(phone)));

@@ -1,4 +1,4 @@
-//! Drives a call by lines of text, with the phones around it, and writes down what it puts out.
+//! The test harness: drives a call and its simulated phones from transcript lines, and renders the call's outputs.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -25,12 +25,12 @@ use crate::features::linked_calls;
 use crate::machine::{Machine, Now};
 use crate::routing::Target;
 
-/// The leg whose request this is, or answers.
+/// The leg of a request or response, from its Via branch.
 fn leg_of(message: &Message) -> Option<LegId> {
     DialogId::of_branch(message.via_top().branch?).map(LegId::from)
 }
 
-/// A call under test with its surroundings.
+/// A call under test, with its phones and its replicated record.
 pub(super) struct Bench {
     pub(super) call: Option<Call>,
     pub(super) phones: Vec<Phone>,
@@ -38,28 +38,28 @@ pub(super) struct Bench {
     pub(super) now_ms: u64,
     pub(super) over: bool,
     pub(super) whole: bool,
-    /// What was put out and is not shown yet.
+    /// Outputs that have not been rendered yet.
     pub(super) outputs: Vec<Output>,
     /// Proposals without an outcome, in order.
     pub(super) proposed: Vec<Proposal>,
     pub(super) closing: bool,
-    /// What the log has of the call.
+    /// The call as the replicated state would store it.
     pub(super) record: Option<Record>,
-    /// The rules by which calls move are in force.
+    /// The INVITE is replicated, so that a ringing call can be taken over.
     pub(super) keeps_invite: bool,
-    /// Names of phones by legs that a lost node rang.
+    /// Phone names by the IDs of their earlier legs, such as those that a lost node rang.
     pub(super) former: BTreeMap<LegId, String>,
     pub(super) settings: Settings,
     pub(super) transport: Transport,
-    /// Who is called is behind another call of this switch.
+    /// The callee is another Tandem call, over a link leg.
     is_joined: bool,
-    /// What is played.
+    /// The ID of the clip that is playing.
     pub(super) clip: u32,
-    /// How often a callflow has rung.
+    /// How many times the call flow has dialled.
     pub(super) rung: u128,
-    /// The last question to a server.
+    /// The number of the last webhook request.
     pub(super) asked: u32,
-    /// How many ends were opened for lines beside the sound.
+    /// The number of media ends opened for extra streams.
     ends: u16,
     /// The real state machine of a `live` transcript.
     pub(super) replica: Option<Replica>,
@@ -67,7 +67,7 @@ pub(super) struct Bench {
     pub(super) other: Option<Box<Bench>>,
     /// Inputs for the other of the two calls.
     pub(super) for_other: Vec<Input>,
-    /// This is that second call.
+    /// This harness runs the second call.
     is_second: bool,
 }
 
@@ -108,7 +108,7 @@ impl Bench {
         Now { steady_ms: self.now_ms, cluster: ClusterTime(self.now_ms), stalled_ms: 0 }
     }
 
-    /// Carries out one line of a transcript: `TIME what...`; timers that are due before it run first.
+    /// Executes one transcript line, `TIME event...`, after the timers that are due before it.
     pub(super) fn line(&mut self, line: &str) -> Vec<String> {
         let mut words = line.split_whitespace();
         let at: u64 = words.next().unwrap().parse().expect("a line begins with its time");
@@ -164,12 +164,21 @@ impl Bench {
         }
     }
 
-    /// `start summons`: the switch calls itself, because it is somebody's turn in a queue. `start flow` calls [`FLOW`]; `start targets=102a,102b` calls phones (`beside=103a,104a` are some that are not called), with `joined` (they are behind another call of this switch), `carrier` (they are outside, and with `paid` that costs something, with `channels` the log counts them; further flows are those of a second trunk), `sdp`, `whole` (all headers are shown), `tcp`, `ring=MS` and `talk=MS`; `help` if an emergency number is dialled, and `alone` if that is so without a quorum.
+    /// Executes a `start` line. Its options:
+    /// - `targets=102a,102b`: the phones to call; `beside=103a,104a`: phones that are not called
+    /// - `flow`: calls [`FLOW`]
+    /// - `summons`: Tandem originates a queue callback
+    /// - `joined`: the targets are behind a link to another Tandem call
+    /// - `carrier`: the targets are on a trunk, and further flows are those of a second trunk; `paid` charges the call,
+    ///   and `channels` counts it against a channel limit
+    /// - `help`: an emergency call; `alone`: one that begins without a quorum
+    /// - `whole`: shows all headers
+    /// - `sdp`, `tcp`, `ring=MS`, `talk=MS`
     pub(super) fn start(&mut self, words: &Words) {
-        assert!(self.try_start(words), "the INVITE makes a dialog");
+        assert!(self.try_start(words), "the INVITE must create a dialog");
     }
 
-    /// False when the INVITE makes no call.
+    /// Returns false if the INVITE creates no call.
     pub(super) fn try_start(&mut self, words: &Words) -> bool {
         self.whole = words.has("whole");
         self.keeps_invite = words.has("moves");
@@ -330,7 +339,7 @@ impl Bench {
         self.phones.iter().position(|phone| phone.name == name).expect("a phone of this call")
     }
 
-    /// A request of the switch to this phone stays without a final response.
+    /// Times out a request from Tandem to this phone.
     pub(super) fn silent(&mut self, name: &str, method: &str, words: &Words) {
         let phone = &self.phones[self.phone_at(name)];
         let cseq = words.value("cseq").map_or(0, |cseq| cseq.parse().unwrap());
@@ -344,13 +353,13 @@ impl Bench {
         let at = self.phone_at(name);
         if let Ok(status) = what.parse() {
             let leg = self.phones[at].leg;
-            let message = self.phones[at].response(status, words).expect("a response that is one");
+            let message = self.phones[at].response(status, words).expect("a valid response");
             return self.input(Input::Response { leg, message });
         }
-        assert!(self.try_phone_says(name, what, words), "a request that is one");
+        assert!(self.try_phone_says(name, what, words), "the request must be valid");
     }
 
-    /// A request of a phone; false when it is none.
+    /// Sends a request from a phone. Returns false if it does not parse.
     pub(super) fn try_phone_says(&mut self, name: &str, method: &str, words: &Words) -> bool {
         let at = self.phone_at(name);
         let leg = self.phones[at].leg;
@@ -371,7 +380,7 @@ impl Bench {
 
     pub(super) fn request_of(&mut self, name: &str, method: &str, words: &Words) -> Message {
         let at = self.phone_at(name);
-        self.phones[at].try_request(method, words).expect("a request that is one")
+        self.phones[at].try_request(method, words).expect("a valid request")
     }
 
     pub(super) fn knows_key(&mut self, key: &ServerKey, name: &str) {
@@ -390,7 +399,7 @@ impl Bench {
         }
     }
 
-    /// Further flows of a phone, by other nodes.
+    /// A phone's further flows, through other nodes.
     fn next_flows(&self, phone: &Phone, flows: u16) -> Vec<Target> {
         let next = (2..=flows).map(|nth| {
             let flow = Flow { node: NodeId(nth.into()), ..self.flow(phone) };
@@ -402,14 +411,14 @@ impl Bench {
 
     // ---- outputs ----
 
-    /// Takes the outputs, and lets the phones hear them.
+    /// Collects the call's outputs and delivers its SIP messages to the phones.
     pub(super) fn collect(&mut self) {
         let (mut wanted, mut requests) = (0, Vec::new());
         let Some(call) = &mut self.call else { return };
         while let Some(output) = call.poll_output() {
             match &output {
                 Output::Respond { key, message } => {
-                    let name = self.keys.get(key).expect("only what was asked is answered");
+                    let name = self.keys.get(key).expect("a response belongs to a known transaction");
                     self.phones.iter_mut().filter(|p| p.name == *name).for_each(|p| p.hears(message));
                 }
                 Output::Request { message, .. } | Output::Do(Chore::Send { message, .. }) => {
@@ -442,7 +451,7 @@ impl Bench {
         }
     }
 
-    /// Ends from 20 on, at ports from 41000 on.
+    /// Allocates media ends from 20 upwards, with ports from 41000.
     pub(super) fn more_ends(&mut self, count: usize) -> Vec<(EndId, SocketAddr)> {
         let first = self.ends;
         self.ends += u16::try_from(count).unwrap();
@@ -495,7 +504,7 @@ impl Bench {
 
     // ---- time ----
 
-    /// Lets everything happen that is due before `at`.
+    /// Fires all timers that are due before `at`.
     pub(super) fn run_timers(&mut self, at: u64) -> Vec<String> {
         let mut shown = Vec::new();
         while let Some(due) = self.call.as_ref().and_then(Machine::poll_timeout).filter(|due| *due < at) {
@@ -519,7 +528,7 @@ impl Bench {
     }
 }
 
-/// What `start flow` calls. Transcripts begin on a Thursday, at 1 in the morning by the tenant's clock.
+/// The call flow for `start flow`. Transcripts begin on a Thursday at 01:00 in the tenant's time zone.
 const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
     "greet": {"menu": {"prompt": "welcome", "tries": 2}, "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number", "6": "find", "7": "turns", "8": "slowly", "0": "fax", "timeout": "desk"}},
     "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},

@@ -1,4 +1,4 @@
-//! A phone of the tests: it knows its dialog with the switch and writes what it is told to.
+//! A simulated phone: tracks its dialog with Tandem and builds the SIP messages that a test asks for.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use tandem_sip::method::Method;
 use tandem_sip::status::reason_phrase;
 use tandem_state::LegId;
 
-/// One end of one leg.
+/// The remote end of one leg.
 #[derive(Debug, Clone)]
 pub(super) struct Phone {
     pub(super) name: String,
@@ -16,18 +16,18 @@ pub(super) struct Phone {
     number: u8,
     is_caller: bool,
     cseq: u32,
-    /// The To-tag of the switch, once known (caller only).
+    /// Tandem's To tag, once known (caller only).
     switch_tag: Option<String>,
-    /// The last request of each method that the switch sent.
+    /// The last request of each method that Tandem sent.
     asked: BTreeMap<Method, Message>,
-    /// The first INVITE of the switch.
+    /// Tandem's first INVITE.
     opened: Option<Message>,
     /// CSeq of the phone's last INVITE.
     invite_cseq: u32,
     requests: u32,
 }
 
-/// What follows a status or method in a line: `sdp`, `sdp=sendonly`, `name=value`.
+/// The options after a status or method in a transcript line: `sdp`, `sdp=sendonly`, `name=value`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Words(pub(super) Vec<String>);
 
@@ -40,7 +40,7 @@ impl Words {
         self.0.iter().find_map(|w| w.strip_prefix(name)?.strip_prefix('='))
     }
 
-    /// Headers given as `Name:value`; an underscore stands for a blank.
+    /// Headers given as `Name:value`; an underscore stands for a space.
     fn headers(&self) -> String {
         let headers = self.0.iter().filter_map(|w| w.split_once(':')).filter(|(name, _)| !name.contains('='));
         headers.map(|(name, value)| format!("{name}: {}\r\n", value.replace('_', " "))).collect()
@@ -63,12 +63,12 @@ impl Phone {
         }
     }
 
-    /// It was told to stop and rings for another leg of the switch.
+    /// Resets the phone so that it can ring on a new leg.
     pub(super) fn rung_anew(&mut self, leg: LegId) {
         (self.leg, self.opened) = (leg, None);
     }
 
-    /// It has heard of a call, and asks for it by an INVITE of its own.
+    /// Turns the phone into a caller, so that it can pick the call up with its own INVITE.
     pub(super) fn calls_itself(&mut self) {
         (self.is_caller, self.opened, self.switch_tag) = (true, None, None);
     }
@@ -85,7 +85,7 @@ impl Phone {
         format!("sip:{}@{}", self.user(), self.address())
     }
 
-    /// The switch sent a request or response to this phone.
+    /// Receives a request or response from Tandem.
     pub(super) fn hears(&mut self, message: &Message) {
         if message.is_request() {
             self.opened.get_or_insert_with(|| message.clone());
@@ -180,7 +180,8 @@ impl Phone {
         format!("Content-Type: application/sdp\r\nContent-Length: {}\r\n\r\n{text}", text.len())
     }
 
-    /// `sendrecv`, `sendonly`, `recvonly`, `inactive`; `nowhere` is the hold of RFC 2543; `pcmu`, `g729`, `video` and `fax`.
+    /// Builds SDP of a kind: `sendrecv`, `sendonly`, `recvonly`, `inactive`, `nowhere` (RFC 2543 hold), `pcmu`, `g722`,
+    /// `g729`, `video` or `fax`.
     fn description(&self, kind: &str) -> String {
         if kind == "fax" {
             return format!(

@@ -1,4 +1,5 @@
-//! Whatever phones, the log and the operator do: no panic, bounded outputs, and every call ends with one record of it.
+//! Property tests: whatever the phones, Raft and the operator do, a call never panics, has bounded outputs, and records
+//! its end exactly once.
 
 use proptest::prelude::*;
 use tandem_media::plan::EndId;
@@ -11,7 +12,7 @@ use super::phone::Words;
 use crate::call::{Chore, Input, Output, Proposal};
 use crate::machine::Machine;
 
-/// Outputs of one step at most: a hang-up of a caller and three targets with eight INFOs and a re-INVITE on their way.
+/// The most outputs of one step: hanging up a caller and three targets with eight INFOs and a re-INVITE pending.
 const OUTPUTS_MAX: usize = 32;
 
 const PROPOSALS: [Proposal; 7] = [
@@ -24,33 +25,33 @@ const PROPOSALS: [Proposal; 7] = [
     Proposal::End,
 ];
 
-/// Something that happens.
+/// A random event.
 #[derive(Debug, Clone)]
 enum Act {
-    /// A phone answers the switch.
+    /// A phone sends a response.
     Answer {
         phone: usize,
         status: u16,
         words: Vec<&'static str>,
     },
-    /// A phone asks.
+    /// A phone sends a request.
     Ask {
         phone: usize,
         method: &'static str,
         words: Vec<&'static str>,
     },
-    /// The last message of a phone comes again, with one byte changed.
+    /// A phone sends a 200 or an INVITE with one byte changed.
     Broken {
         phone: usize,
         at: usize,
         byte: u8,
     },
-    /// A request to a phone is not answered.
+    /// A request to a phone times out.
     Silent {
         phone: usize,
         method: &'static str,
     },
-    /// The log answers the oldest proposal.
+    /// The oldest proposal gets its outcome.
     Log(Fate),
     MediaSilent,
     EndSilent(u32),
@@ -60,7 +61,6 @@ enum Act {
     Wait(u64),
 }
 
-/// What becomes of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fate {
     Carried,
@@ -128,7 +128,7 @@ fn act() -> impl Strategy<Value = Act> {
     ]
 }
 
-/// The log as it answers one call: a row, and how many records of its end were written.
+/// A model of the replicated state for one call: whether its row exists, and how often its end was recorded.
 #[derive(Debug, Default)]
 struct Log {
     row: bool,
@@ -151,13 +151,13 @@ impl Log {
             }
             Command::Checkpoint { .. } | Command::EndCall { .. } => Err(Refusal::NoCall),
             Command::RefuseCall { .. } if self.row => Err(Refusal::Exists("call".into())),
-            // The proposer's idempotency key keeps a repeated one from counting twice.
+            // The proposer's idempotency key keeps a retry from counting twice.
             Command::RefuseCall { .. } if self.refused => Ok(Reply::Ended(1)),
             Command::RefuseCall { .. } => {
                 (self.refused, self.written) = (true, self.written + 1);
                 Ok(Reply::Ended(1))
             }
-            other => panic!("a call proposes no {other:?}"),
+            other => panic!("unexpected proposal from a call: {other:?}"),
         }
     }
 
@@ -188,7 +188,7 @@ impl Run {
         Some(run)
     }
 
-    /// Looks at what a step put out.
+    /// Checks the outputs of a step and queues its proposals.
     fn settle(&mut self) {
         let outputs = std::mem::take(&mut self.bench.outputs);
         assert!(outputs.len() <= OUTPUTS_MAX, "{} outputs in one step", outputs.len());
@@ -197,7 +197,7 @@ impl Run {
                 self.waiting.push((what, *command));
             }
         }
-        assert!(self.waiting.len() <= 16, "{} proposals are on their way", self.waiting.len());
+        assert!(self.waiting.len() <= 16, "{} proposals are in flight", self.waiting.len());
     }
 
     fn act(&mut self, act: Act) {
@@ -283,7 +283,7 @@ impl Run {
         self.bench.call.as_ref().is_some_and(Machine::is_finished)
     }
 
-    /// Ends the call; everything that waits is answered, every phone that was asked gives up.
+    /// Hangs up, commits every pending proposal and times out every pending INVITE.
     fn end(&mut self) {
         self.act(Act::HangUp(Cause::AdminHangup));
         for _ in 0..20 {
@@ -306,7 +306,7 @@ fn run(start: &[&str], acts: Vec<Act>) {
     }
     run.end();
     assert!(run.is_finished(), "{:?}", run.bench.call);
-    assert_eq!((run.log.row, run.log.written), (false, 1), "one record, and no row is left");
+    assert_eq!((run.log.row, run.log.written), (false, 1), "exactly one end record, and no call row left");
 }
 
 proptest! {

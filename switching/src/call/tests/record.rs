@@ -1,18 +1,18 @@
-//! What the log has of a call under test.
+//! A simplified model of the replicated record of a call under test.
 
 use std::collections::BTreeMap;
 
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallPhase, Command, LegId, LegRecord};
 
-/// A call as the log has it, with its legs.
+/// A call and its legs, as the replicated state stores them.
 pub(super) struct Record {
     pub(super) call: tandem_state::Call,
     pub(super) legs: BTreeMap<LegId, LegRecord>,
     pub(super) invite: Option<Message>,
 }
 
-/// Does to the record what the log would.
+/// Applies a command to the record, as the state machine would.
 pub(super) fn keep(record: &mut Option<Record>, command: &Command) {
     let change = match command {
         Command::CreateCall { call: new, .. } => {

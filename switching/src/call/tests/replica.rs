@@ -25,8 +25,8 @@ enum Pending {
 }
 
 impl Replica {
-    /// Extensions 101 to 103. Agent 102 serves the queue `support`, the others are supervisors, the room `board` has
-    /// PINs, and the tenant may record calls.
+    /// Extensions 101 to 103. Agent 102 serves the queue `support`, the others are supervisors, the conference `board`
+    /// has PINs, and the tenant may record calls.
     pub(super) fn new() -> Replica {
         let mut state = fixture::state();
         state.apply_version = 2;
@@ -91,7 +91,7 @@ impl Bench {
         }
     }
 
-    /// `102a registers`: a queue offers calls only to agents who have a phone.
+    /// `102a registers`: a queue offers calls only to registered agents.
     pub(super) fn registers(&mut self, name: &str) {
         let binding = tandem_state::NewBinding {
             number: name[..3].into(),

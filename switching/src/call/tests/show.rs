@@ -1,4 +1,4 @@
-//! Outputs as a reader of a transcript wants them.
+//! Renders a call's outputs as transcript lines.
 
 use tandem_media::plan::{Carries, EndPlan, MediaPlan, NodePlan};
 use tandem_sip::header::Header;
@@ -31,7 +31,7 @@ const SHOWN: [Header<'static>; 18] = [
     Header::ContentType,
 ];
 
-/// Start line, the shown headers that say something new, and the description's telling lines.
+/// Renders the start line, the relevant headers and the significant SDP lines.
 pub(super) fn message(message: &Message, whole: bool) -> Vec<String> {
     let text = String::from_utf8_lossy(message.bytes()).into_owned();
     let mut lines = vec![text.lines().next().unwrap_or_default().to_owned()];
@@ -145,7 +145,7 @@ fn attempt(attempt: &Attempt) -> String {
     format!("attempt {} from {}{answer}{end}{}", attempt.number, attempt.start.0, paid.unwrap_or_default())
 }
 
-/// What a call asks of its node.
+/// Renders an effect that a call requests from its node.
 pub(super) fn chore(chore: &Chore) -> String {
     match chore {
         Chore::Propose { what, command } => {

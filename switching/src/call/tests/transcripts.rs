@@ -1,7 +1,7 @@
-//! Golden flows: whole calls as text in `tests/data/flows`.
+//! Golden tests: whole calls as transcripts in `tests/data/flows`.
 //!
-//! A line that begins with a time is what happens; the indented lines below it are everything that the call puts out, in
-//! order. `TANDEM_REWRITE=1` writes the indented lines anew; the diff is reviewed.
+//! A line that begins with a time is an event. The indented lines below it are all of the call's outputs, in order.
+//! `TANDEM_REWRITE=1` regenerates the indented lines; review the diff.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../tests/data/flows")
 }
 
-/// Plays a transcript; gives it as it should read.
+/// Plays a transcript and returns it with the actual outputs.
 fn play(text: &str) -> String {
     let (mut bench, mut played) = (Bench::new(), String::new());
     for line in text.lines().filter(|line| !line.starts_with("  ")) {
@@ -59,7 +59,7 @@ fn every_transcript_of_a_call_is_played_to_the_letter() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Transcripts that are tests of their own: each shows what a takeover or a move must not get wrong.
+/// Transcripts that also run as tests of their own, mostly for takeover and handover.
 macro_rules! named {
     ($($name:ident),* $(,)?) => {
         $(

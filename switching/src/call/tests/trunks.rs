@@ -1,4 +1,4 @@
-//! Trunks of calls under test.
+//! Trunk fixtures for call tests.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use tandem_state::{Charge, ClusterTime, NumberClass, Party};
 use crate::routing::caller_id::{self, Caller};
 use crate::routing::trunks::Line;
 
-/// A trunk, by whose carrier the callee has another name.
+/// A trunk with credentials, on which the parties have E.164 numbers.
 pub(super) fn line(trunk: &str) -> Arc<Line> {
     let own = Party { number: "+44101".into(), name: String::new() };
     let caller = Caller { own: Some(&own), ..Caller::default() };
@@ -23,7 +23,7 @@ pub(super) fn line(trunk: &str) -> Arc<Line> {
     })
 }
 
-/// The same, and a minute of talk costs 0.10.
+/// The trunk `first`, with a rate of 0.10 per minute.
 pub(super) fn paid_line() -> Arc<Line> {
     let increments = Increments { first_s: 1, then_s: 1 };
     let tariff = Tariff { per_minute: Money(100_000), increments, ..Tariff::default() };

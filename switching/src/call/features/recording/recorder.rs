@@ -43,7 +43,7 @@ pub(super) struct NewPart {
 }
 
 impl Recorder {
-    /// Takes the state machine's decision. True if an announcement begins, which changes the media plan.
+    /// Applies the state machine's decision. True if an announcement begins, which changes the media plan.
     pub(super) fn decided(&mut self, decision: TapeStep) -> bool {
         let prompt = match decision {
             TapeStep::Started { queue, interaction } => {
