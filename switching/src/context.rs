@@ -1,4 +1,5 @@
-//! What a node knows at the moment of a decision. Whoever runs a machine that decides for a node gathers it anew for each input.
+//! The context of a decision: time, replicated state, lease and node-local facts. The code that drives a state machine
+//! builds a fresh one for each input.
 
 use std::net::SocketAddr;
 
@@ -12,104 +13,100 @@ use crate::routing::Here;
 use crate::routing::rating::PriceList;
 use crate::routing::trunks::Hop;
 
-/// See the module.
+/// Everything that a node knows at the moment of a decision.
 #[derive(Clone, Copy)]
 pub struct Known<'a> {
-    /// The time on both clocks.
     pub now: Now,
     /// The replicated state, as far as this node has applied it.
     pub view: &'a State,
-    /// The node itself.
     pub here: &'a Here,
-    /// What it believes of its lease.
     pub lease: Lease,
-    /// The rest, which is asked for only where it is wanted.
+    /// Node-local facts that are looked up on demand.
     pub around: &'a dyn Surroundings,
 }
 
-/// What can be asked about the rest of a node; each question is answered at once.
+/// Queries about the rest of the node. None of them blocks.
 pub trait Surroundings {
-    /// Whether a machine here owns this dialog.
+    /// Whether a state machine on this node owns the dialog.
     fn has_dialog(&self, dialog: DialogId) -> bool;
 
-    /// Whether it has a machine of this call.
+    /// Whether this node runs the call's state machine.
     fn has_call(&self, call: CallId) -> bool;
 
-    /// When a binding ends exactly: known where its flow is.
+    /// A binding's exact expiry, which only its flow node knows.
     fn exact_expiry(&self, binding: &BindingId) -> Option<ClusterTime>;
 
-    /// How many calls it has.
+    /// The number of calls on this node.
     fn calls(&self) -> usize;
 
-    /// Whether it takes no new work.
     fn is_draining(&self) -> bool;
 
-    /// Whether it hears a quorum.
     fn has_quorum(&self) -> bool;
 
-    /// Whether it heard one just now: what can't wait for the log doesn't wait for an election either.
+    /// A stricter check: whether the node was in contact with a quorum just now. Emergency calls use it, because they
+    /// cannot wait for an election.
     fn hears_quorum(&self) -> bool;
 
-    /// A random number that nobody can guess.
+    /// An unpredictable random number.
     fn chance(&self) -> u64;
 
-    /// A way over a connection to whoever listens at this address: by TLS, if he has to prove that he is of this name.
+    /// A flow over a connection to this address. With `name`, it uses TLS and verifies the peer's certificate for that
+    /// name.
     fn connect(&self, to: SocketAddr, name: Option<&str>) -> Option<Flow>;
 
-    /// Where a trunk's proxy that has a name listens, in the order in which it is tried; none while nobody knows.
+    /// The DNS-resolved addresses of a trunk's proxy, in the order to try them. Empty while unresolved.
     fn hops(&self, proxy: &Proxy<'_>) -> Vec<Hop>;
 
-    /// An imported price list, once this node has read it.
+    /// The rates of an imported rate deck file, once this node has loaded it.
     fn price_list(&self, file: FileHash) -> Option<PriceList>;
 
-    /// Whether somebody there took no call a moment ago.
+    /// Whether a call to this address failed recently, so that it should be tried last.
     fn is_avoided(&self, address: SocketAddr) -> bool;
 }
 
-/// What a node believes of its own lease.
+/// A node's local view of its own lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lease {
-    /// Of the lease that it holds, or held last and may hold on to; `None` before the first and once it is told of the end.
+    /// The epoch of the current lease, or of the last one if that may still be renewed. `None` before the first lease,
+    /// and once the node learns that its lease has ended.
     pub epoch: Option<NodeEpoch>,
-    /// It may act now.
+    /// The lease is valid, so the node may act.
     pub holds: bool,
 }
 
 impl Lease {
-    /// Whether this is still the lease of that epoch. A later one is of a node that lost all its calls.
+    /// Whether no other epoch has replaced `epoch`. A later epoch means that the node lost all its calls.
     pub fn is_of(&self, epoch: NodeEpoch) -> bool {
         self.epoch.is_none_or(|current| current == epoch)
     }
 }
 
 impl Known<'_> {
-    /// This node.
     pub fn node(&self) -> NodeId {
         self.here.node
     }
 
-    /// The epoch under which it acts, or would if it held a lease.
+    /// The epoch under which the node acts, or would act if it held a lease.
     pub fn epoch(&self) -> NodeEpoch {
         let recorded = || self.view.nodes.records.get(&self.here.node).map(|record| record.epoch);
         self.lease.epoch.or_else(recorded).unwrap_or_default()
     }
 
-    /// Ids have the node's own id above and chance below (decision 0002).
+    /// An ID has the node ID in its upper half and random bits in its lower half (decision 0002).
     fn draw(&self) -> u128 {
         (u128::from(self.here.node.0) << 64) | u128::from(self.around.chance())
     }
 
-    /// A new call's id.
     pub fn draw_call(&self) -> CallId {
         CallId(self.draw())
     }
 
-    /// A new leg's id. It stands in tags, and who can name a tag can speak in its dialog.
+    /// Leg IDs appear in SIP tags, and knowing a tag is enough to send requests in its dialog, so they must be
+    /// unpredictable.
     pub fn draw_leg(&self) -> LegId {
         DialogId(self.draw()).among_others().into()
     }
 
-    /// A new interaction's id.
     pub fn draw_interaction(&self) -> InteractionId {
         InteractionId(self.draw())
     }

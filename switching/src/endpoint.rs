@@ -1,10 +1,11 @@
-//! The endpoint: owns the transactions of a node, and knows whose each message is. All that SIP says enters and leaves here. A node
-//! may have several, each for its part of the Call-IDs ([`Input::call_id`]).
+//! The SIP endpoint: runs the transaction layer and dispatches each message to its owner. SIP traffic enters and leaves
+//! the switching logic here. A node may have several endpoints, sharded by Call-ID ([`Input::call_id`]).
 //!
-//! A message's way: [`Input::Received`] -> the node that owns its dialog or call ([`owner`]: another node's leave here whole) ->
-//! its transaction -> requests in a dialog to the machine that owns it, new ones to whoever receives them ([`requests`]).
+//! A received message ([`Input::Received`]) is forwarded whole if another node owns its dialog or call (`owner`).
+//! Otherwise it goes to its transaction. In-dialog requests then go to the state machine that owns the dialog, and
+//! out-of-dialog requests to [`crate::requests`].
 //!
-//! It must never know: what a call is, beyond what the log says of one. A call's leg is a dialog like any other.
+//! The endpoint knows calls only from the replicated state. A call leg is a dialog like any other.
 
 pub mod dialog;
 mod malformed;
@@ -32,93 +33,75 @@ use crate::requests::response::Answer;
 use dialog::{DialogId, Event};
 use nat::way_of_answers;
 
-/// What the endpoint is told.
 #[derive(Debug, Clone)]
 pub enum Input {
-    /// A message came.
+    /// A message arrived.
     Received {
-        /// By this flow, maybe of another node that passed it on.
+        /// May be a flow of another node that forwarded the message.
         flow: Flow,
-        /// As it was sent.
         message: Message,
     },
-    /// One came that can't be read.
+    /// A message arrived that cannot be parsed.
     Unreadable {
-        /// By this flow.
         flow: Flow,
-        /// All that came.
         bytes: Bytes,
-        /// What is wrong with it.
         error: ParseError,
     },
-    /// Nothing reaches the far end of a flow any more.
+    /// The remote end of a flow has become unreachable.
     FlowLost {
-        /// Which.
         flow: Flow,
     },
-    /// Answer a server transaction.
+    /// Send a response in a server transaction.
     Respond {
-        /// Which.
         key: ServerKey,
-        /// With what.
         message: Message,
-        /// Of a call that this node has under this lease; `None` for what is no call's.
+        /// The lease epoch under which this node owns the call; `None` if the response belongs to no call.
         under: Option<NodeEpoch>,
     },
-    /// Answer a request that came out as [`Output::New`].
+    /// Respond to a request from [`Output::New`].
     Answer {
-        /// Which.
         request: Request,
-        /// With what.
         answer: Answer,
     },
-    /// Say nothing to a request that came out as [`Output::New`]; a copy of it is a new one.
+    /// Silently drop a request from [`Output::New`]. A retransmission counts as a new request.
     Drop(Request),
-    /// Open a client transaction.
+    /// Start a client transaction.
     Request {
-        /// The request.
         message: Message,
-        /// By which way.
         flow: Flow,
-        /// Of a call that this node has under this lease.
+        /// The lease epoch under which this node owns the call.
         under: NodeEpoch,
     },
-    /// A dialog that came to this node began by an INVITE that another node took: its transaction goes on here.
+    /// Continue the INVITE server transaction of a dialog that moved here from another node.
     Adopt {
-        /// The dialog.
         dialog: DialogId,
-        /// As it came.
+        /// The INVITE as the other node received it.
         invite: Message,
-        /// The way to its sender.
         flow: Flow,
-        /// The lease under which this node has the dialog.
+        /// The lease epoch under which this node owns the dialog.
         under: NodeEpoch,
     },
-    /// A request that waited in a dialog that was handed over: the new owner answers it.
+    /// Forward a request that was pending when its dialog was handed over. The new owner responds to it.
     PassOn {
-        /// Its server transaction here.
+        /// Its server transaction on this node.
         key: ServerKey,
-        /// The request.
         message: Message,
-        /// How it came.
         flow: Flow,
     },
-    /// These dialogs are no longer this node's: nothing more is asked in them, and who asked is not answered.
+    /// These dialogs have left this node: stop their client transactions and leave their server transactions
+    /// unanswered.
     Abandon(Abandoned),
-    /// The owner of a dialog did not take this request: it has no room, or is gone.
+    /// The dialog's owner did not accept this request, because its inbox is full or it has ended.
     NotTaken {
-        /// Its server transaction.
         key: ServerKey,
-        /// The request.
         message: Message,
-        /// How it came.
         flow: Flow,
     },
 }
 
 impl Input {
-    /// The Call-ID of the dialog that this is about. A node may have several endpoints, as long as all that has one Call-ID goes to
-    /// one of them; what has none goes to all.
+    /// The Call-ID by which this input is sharded. All inputs with one Call-ID must go to the same endpoint; inputs
+    /// without one go to every endpoint.
     pub fn call_id(&self) -> Option<&str> {
         match self {
             Input::Received { message, .. }
@@ -128,70 +111,60 @@ impl Input {
             | Input::NotTaken { message, .. } => Some(message.call_id()),
             Input::Answer { request, .. } | Input::Drop(request) => Some(request.message.call_id()),
             Input::Adopt { invite, .. } => Some(invite.call_id()),
-            // Nobody knows whose it is; one endpoint counts them all.
+            // The Call-ID is unknown, so one endpoint counts all malformed messages.
             Input::Unreadable { .. } => Some(""),
             Input::FlowLost { .. } | Input::Abandon(_) => None,
         }
     }
 }
 
-/// What the endpoint asks for.
 #[derive(Debug, Clone)]
 pub enum Output {
-    /// Send this. If it can't be, that is told by [`Input::FlowLost`].
+    /// Send a message. A failure is reported as [`Input::FlowLost`].
     Send {
-        /// By this flow, maybe of another node.
+        /// May be a flow of another node.
         flow: Flow,
-        /// The whole message.
         bytes: Bytes,
     },
-    /// Another node takes this message.
+    /// Forward a message to the node that owns it.
     PassOn {
-        /// Which.
         owner: NodeId,
-        /// How it came to this one.
+        /// The flow on which the message arrived.
         flow: Flow,
-        /// The message.
         message: Message,
     },
-    /// Tell the owner of a dialog. A request that it doesn't take comes back by [`Input::NotTaken`].
+    /// Deliver an event to the dialog's owner. A request that the owner does not accept comes back as
+    /// [`Input::Undelivered`].
     Tell {
-        /// Of which.
         dialog: DialogId,
-        /// What.
         event: Event,
     },
-    /// A request outside of dialogs: whoever receives it answers by [`Input::Answer`].
+    /// An out-of-dialog request. The handler responds with [`Input::Answer`].
     New(Request),
-    /// The node has a lease of a new epoch: whoever asked under the former one gets no answer any more.
+    /// The node's lease has a new epoch. Requests sent under the previous epoch get no response.
     Leased(NodeEpoch),
-    /// An answer to nothing that was asked here with a transaction.
+    /// A response that matches no client transaction.
     Stray(Message),
-    /// Count this.
     Count(Count),
 }
 
-/// A request outside of dialogs, with its transaction.
+/// An out-of-dialog request with its server transaction.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Request {
-    /// Its server transaction.
     pub key: ServerKey,
-    /// The request.
     pub message: Message,
-    /// How it came.
     pub flow: Flow,
 }
 
-/// What transactions of dialogs that are no longer this node's are found by.
+/// Identifies the transactions of dialogs that have left this node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Abandoned {
-    /// All of them.
     pub dialogs: BTreeSet<DialogId>,
-    /// Requests in them that no machine has taken. A copy of one is a new request.
+    /// Requests in those dialogs that no state machine has accepted. A retransmission counts as a new request.
     pub requests: Vec<ServerKey>,
 }
 
-/// A flow as the transaction table's peer.
+/// Adapts a flow to the transaction table's `Peer` trait.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct FlowPeer(Flow);
 
@@ -201,32 +174,33 @@ impl Peer for FlowPeer {
     }
 }
 
-/// See the module.
+/// One shard of a node's transaction layer.
 #[derive(Debug)]
 pub struct Endpoint {
     table: Table<FlowPeer>,
-    /// INVITEs that a CANCEL may name, with the dialogs that they ask for.
+    /// Pending INVITEs that a CANCEL may match, with the dialogs that they create.
     invites: BTreeMap<ServerKey, DialogId>,
     unreadable: malformed::Answers,
-    /// Of the lease that the transactions of dialogs belong to.
+    /// The lease epoch that the dialogs' transactions belong to.
     epoch: Option<NodeEpoch>,
-    /// BYEs that were answered without a lease.
+    /// BYEs that were answered while the node had no lease.
     byes: Vec<(Flow, Message)>,
-    /// BYEs of ours that wait for the lease. Their transactions would give up after 32 s, and a carrier would go on charging.
+    /// Outgoing BYEs that wait for the lease. Their transactions would time out after 32 s, and a carrier would keep
+    /// charging.
     unsent: Vec<(Flow, Message)>,
-    /// BYEs that came by connections and were passed on.
+    /// BYEs that arrived on connections and were forwarded to another node.
     passed: Vec<owner::Passed>,
-    /// Goes into `Server`.
+    /// The value of the `Server` header.
     product: String,
     outputs: VecDeque<Output>,
 }
 
-/// BYEs that wait for a lease are looked after this often.
+/// How often the lease is checked while BYEs wait for it.
 const BYES_LOOK_MS: u64 = 200;
 
 impl Endpoint {
-    /// Without transactions; one of so many `endpoints` of its node, which share the bounds. `seed` is random and secret: it keeps
-    /// strangers from choosing branches that collide.
+    /// Creates one of the node's `endpoints`, which share the transaction limits. `seed` must be random and secret, so
+    /// that attackers cannot choose colliding branches.
     pub fn new(product: String, seed: u64, endpoints: usize) -> Endpoint {
         let all = Limits::default();
         let share = |max: usize| max.div_ceil(endpoints.max(1));
@@ -244,7 +218,6 @@ impl Endpoint {
         }
     }
 
-    /// Takes one input.
     pub fn handle_input(&mut self, known: &Known<'_>, input: Input) {
         self.follow_lease(known);
         let now_ms = known.now.steady_ms;
@@ -279,24 +252,23 @@ impl Endpoint {
         self.settle(known);
     }
 
-    /// A dialog begins by this INVITE of its far end, whose CANCEL is for that dialog until it has a final answer.
+    /// Links an incoming INVITE to the dialog that it creates, so that a CANCEL before the final response reaches that
+    /// dialog.
     pub fn begins(&mut self, invite: ServerKey, dialog: DialogId) {
         self.invites.insert(invite, dialog);
     }
 
-    /// The next thing to carry out, in order.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
-    /// When [`Endpoint::handle_timeout`] is wanted, on the steady clock.
+    /// When to call [`Endpoint::handle_timeout`], on the steady clock.
     pub fn poll_timeout(&self, now_ms: u64) -> Option<u64> {
         let byes_ms = (!self.byes.is_empty() || !self.unsent.is_empty()).then_some(now_ms + BYES_LOOK_MS);
         let passed_ms = self.passed.iter().map(|passed| passed.again_ms).min();
         self.table.poll_timeout().into_iter().chain(byes_ms).chain(passed_ms).min()
     }
 
-    /// Lets what is due happen.
     pub fn handle_timeout(&mut self, known: &Known<'_>) {
         self.follow_lease(known);
         self.pass_on_again(known);
@@ -343,7 +315,7 @@ impl Endpoint {
         }
     }
 
-    /// Answers a request; one whose transaction is over has no use for it any more.
+    /// Sends a response. It is discarded if the transaction has already ended.
     fn respond(&mut self, known: &Known<'_>, key: &ServerKey, message: Message) {
         let now_ms = known.now.steady_ms;
         self.give(key, message, |table, message| table.respond(now_ms, key, message));
@@ -364,7 +336,7 @@ impl Endpoint {
         let _is_too_late = take(&mut self.table, message);
     }
 
-    /// Carries out what the table asks for, until it asks for nothing.
+    /// Processes all pending outputs of the transaction table.
     fn settle(&mut self, known: &Known<'_>) {
         while let Some(output) = self.table.poll_output() {
             self.carry_out(known, output);
@@ -381,13 +353,13 @@ impl Endpoint {
             Asked::Cancel { invite, .. } => self.tell_asked_by(&invite, Event::Cancelled),
             Asked::Timeout { key: Key::Client(key) }
             | Asked::TransportError { key: Key::Client(key), .. } => self.unanswered(&key),
-            // Who asked can't be answered. Over a connection it has given up; a datagram's sender asks again.
+            // The response cannot be sent. On a connection the client has given up; over UDP it will retransmit.
             Asked::TransportError { key: Key::Server(key), peer } => {
                 if peer.is_reliable() {
                     self.tell_asked_by(&key, Event::AskerGone);
                 }
             }
-            // A refusal of ours that was never acknowledged: nobody waits for it.
+            // Our error response was never ACKed, and nothing waits for that.
             Asked::Timeout { key: Key::Server(_) } => {}
             Asked::Stray { message, .. } => self.put(Output::Stray(message)),
         }
@@ -399,14 +371,14 @@ impl Endpoint {
         }
     }
 
-    /// Tells the dialog that an INVITE without a final answer asks for.
+    /// Delivers an event to the dialog of a pending INVITE.
     fn tell_asked_by(&mut self, invite: &ServerKey, event: Event) {
         if let Some(dialog) = self.invites.get(invite).copied() {
             self.put(Output::Tell { dialog, event });
         }
     }
 
-    /// A transaction of ours ended without a final response.
+    /// Reports a client transaction that ended without a final response.
     fn unanswered(&mut self, key: &ClientKey) {
         let Some(dialog) = DialogId::of_branch(key.branch()) else { return };
         let (method, cseq): (Method, u32) = (key.method(), DialogId::cseq_of_branch(key.branch()));

@@ -1,4 +1,4 @@
-//! What the tests of this crate begin with: two tenants whose extensions have the same numbers.
+//! Test fixtures: two tenants whose extensions have the same numbers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -16,12 +16,12 @@ use crate::routing::Here;
 use crate::routing::rating::PriceList;
 use crate::routing::trunks::Hop;
 
-/// A node that nobody has registered at.
+/// A node without registrations.
 pub(crate) fn here() -> Here {
     Here { node: NodeId(9), udp: vec!["127.0.0.9:5060".parse().unwrap()] }
 }
 
-/// Node 1, as those who decide for it know it.
+/// A fake node 1, for building a `DecisionContext`.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) here: Here,
@@ -92,7 +92,7 @@ impl Surroundings for Node {
         None
     }
 
-    /// Two for each, by the last digit of its port.
+    /// Two addresses for each proxy, derived from the last digit of its port.
     fn hops(&self, proxy: &Proxy<'_>) -> Vec<Hop> {
         let last = u8::try_from(proxy.port.unwrap_or_default() % 10).unwrap();
         let hop =
@@ -113,7 +113,8 @@ pub(crate) fn now(ms: u64) -> Now {
     Now { steady_ms: ms, cluster: ClusterTime(ms), stalled_ms: 0 }
 }
 
-/// Node 1; acme (1) and globex (2), each with 101 and 102, whose passwords are `pw-acme-101` and so on.
+/// A state with node 1 and the tenants acme (1) and globex (2). Each has extensions 101 and 102, with passwords such as
+/// `pw-acme-101`.
 pub(crate) fn state() -> State {
     let mut state = State::default();
     apply(&mut state, 1_000, Command::NodeStarted { node: node() });
@@ -126,7 +127,7 @@ pub(crate) fn state() -> State {
     state
 }
 
-/// Of 101 of acme, by the flow 0.
+/// A binding of acme's 101 on flow 0.
 pub(crate) fn binding() -> NewBinding {
     NewBinding {
         tenant: TenantId(1),
@@ -143,17 +144,17 @@ pub(crate) fn binding() -> NewBinding {
     }
 }
 
-/// Carries out a command that is not refused.
+/// Applies a command that must succeed.
 pub(crate) fn apply(state: &mut State, stamp: u64, command: Command) -> Reply {
     let position = state.position + 1;
     let seq = if command.is_of_leases() { 0 } else { position };
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
     let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
     let batch = Batch { stamp: ClusterTime(stamp), proposals: vec![proposal] };
-    state.apply(position, &batch).outcomes.remove(0).expect("the fixture is in order")
+    state.apply(position, &batch).outcomes.remove(0).expect("the command is accepted")
 }
 
-/// Puts a call of one leg into the log, as if its owner had.
+/// Inserts a call with one leg into the state, as if its owner had committed it.
 pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, epoch: CallEpoch) {
     let party = || Party { number: "101".into(), name: String::new() };
     let call = Call {
@@ -197,7 +198,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
     view.calls.legs.insert(leg, record);
 }
 
-/// A call of tenant 1 that reached a limit.
+/// A call of tenant 1 that was refused by a limit.
 pub(crate) fn refused_call(id: u128) -> RefusedCall {
     let party = || Party { number: "101".into(), name: String::new() };
     RefusedCall {
@@ -264,7 +265,7 @@ pub(crate) fn flow(connection: u64) -> Flow {
     }
 }
 
-/// A REGISTER of `user@domain` with further header lines.
+/// A REGISTER for `user@domain` with extra header lines.
 pub(crate) fn register(user: &str, domain: &str, cseq: u32, more: &[&str]) -> Message {
     let more: String = more.iter().map(|line| format!("{line}\r\n")).collect();
     let text = format!(

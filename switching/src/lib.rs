@@ -1,11 +1,28 @@
-//! What the switch decides: who is admitted, where a call goes, what a call does next, and what is refused how.
+//! Tandem's switching logic: SIP endpoint, registrar, routing, B2BUA and call failover.
 //!
-//! Every decision is a pure function or machine over the replicated state; time, ids and messages come in as values and
-//! the same input gives the same output. Start reading at [`call::Call`], whose `Input` and `Output` are the
-//! specification of a call, then [`endpoint`] (whose a message is), [`reception`] (what begins by one), [`routing`] and
-//! [`registrar`]. What all of these ask about their node is [`known`].
+//! Every decision is a pure function or state machine over the replicated state. Time, IDs and messages come in as
+//! values, so the same input gives the same output. The crate has no sockets, actors, Raft, disks or clocks.
 //!
-//! It must never know: sockets, actors, Raft, disks, clocks.
+//! The subjects, roughly in the order in which a message meets them:
+//!
+//! - [`endpoint`]: the transaction layer, NAT handling, and dispatch to the node and dialog that own a message.
+//! - [`requests`]: out-of-dialog INVITE, REGISTER, SUBSCRIBE, MESSAGE and OPTIONS; authentication and limits.
+//! - [`registrar`]: bindings, their expiry, and NAT keep-alive.
+//! - [`routing`]: dial plan, DIDs, feature codes, caller ID, trunks, LCR and rating.
+//! - [`call`]: the B2BUA, with its signalling, media, call flows, in-call features and charging.
+//! - [`features`]: PBX features that read the replicated state, such as queues, conferences and voicemail.
+//! - [`presence`]: BLF, MWI, check-sync and delivery of instant messages.
+//! - [`failover`]: which node may signal for a call, and how another node takes the call over.
+//!
+//! They share these modules:
+//!
+//! - [`context`]: what a node knows when it decides.
+//! - [`machine`]: the trait through which actors drive the state machines.
+//! - [`refusal`]: the mapping between causes, SIP statuses and Q.850 codes.
+//! - [`proposal`]: idempotency keys and lease conditions for Raft proposals.
+//! - [`metric`]: counter increments as values.
+//!
+//! Start reading at [`call::Call`], whose `Input` and `Output` are the specification of a call.
 
 pub mod call;
 pub mod context;

@@ -1,35 +1,33 @@
-//! The shape that every machine of the switch has, so that one actor loop can drive them all.
+//! The trait that the crate's state machines share, so that one actor loop can drive them all.
 
-/// A pure machine: inputs and the time go in, outputs come out, nothing else happens.
+/// A pure state machine: it takes inputs and the time, returns outputs, and has no side effects.
 pub trait Machine: Clone + Send + 'static {
-    /// Everything that can happen to it.
     type Input: Clone + Send + std::fmt::Debug + 'static;
-    /// Everything that it can ask for.
     type Output: Send + 'static;
 
-    /// Takes one input at `now`.
     fn handle_input(&mut self, now: Now, input: Self::Input);
 
-    /// The next thing to carry out, in order; `None` when all is done.
+    /// The next output to perform, in order.
     fn poll_output(&mut self) -> Option<Self::Output>;
 
-    /// When it wants [`Machine::handle_timeout`], on the steady clock of [`Now::steady_ms`].
+    /// When to call [`Machine::handle_timeout`], on the steady clock of [`Now::steady_ms`].
     fn poll_timeout(&self) -> Option<u64>;
 
-    /// Lets what is due happen.
+    /// Fires the timers that are due.
     fn handle_timeout(&mut self, now: Now);
 
-    /// It has done all that it ever will.
+    /// Whether the machine has ended and can be dropped.
     fn is_finished(&self) -> bool;
 }
 
-/// The time on both clocks.
+/// The current time on the steady clock and the cluster clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Now {
-    /// Milliseconds on this node's steady clock: for timers.
+    /// Milliseconds on this node's steady (monotonic) clock, for timers.
     pub steady_ms: u64,
-    /// Cluster time: for what is recorded.
+    /// Cluster time, for recorded timestamps.
     pub cluster: tandem_state::ClusterTime,
-    /// This process stood still for so long, until a moment ago; else 0. What arrives now may have waited all that time.
+    /// How long the process was stalled, if a stall has just ended; otherwise 0. An input that arrives now may have
+    /// been queued for that long.
     pub stalled_ms: u64,
 }

@@ -1,4 +1,4 @@
-//! NOTIFY and MESSAGE towards phones: BLF and presence, MWI, check-sync and instant messages.
+//! NOTIFY and MESSAGE to phones: BLF and presence, MWI, check-sync and instant messages.
 
 pub mod blf;
 pub mod check_sync;

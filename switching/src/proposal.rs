@@ -1,21 +1,25 @@
-//! What a node's proposals need besides their commands.
+//! Idempotency keys and lease conditions for a node's Raft proposals.
 
 use tandem_state::Command;
 use tandem_state::command::IdempotencyKey;
 
 use crate::context::Lease;
 
-/// A refused call has no row that would tell a repeat from the first: its id is the key under which it applies once. So is
-/// the epoch, for a refusal is kept with its key too, and what the end of a lease refused may be taken under the next.
+/// The idempotency key of a command that needs one. A refused call has no row that would reveal a duplicate, so its ID
+/// is the key. The key includes the epoch because refusals are stored with their key too, and a command that was
+/// refused for an ended lease must be able to succeed under the next.
 pub fn once(command: &Command) -> Option<IdempotencyKey> {
     let Command::RefuseCall { node_epoch, refused } = command else { return None };
     Some(IdempotencyKey { key: format!("refused {} {node_epoch}", refused.id), body_hash: [0; 32] })
 }
 
-/// Between two leases what is kept with a key is not proposed: it would be refused, and the refusal kept with the key of the
-/// next one.
+/// Whether a command must wait for the lease.
 ///
-/// A fenced node has not sent its BYEs. Their call stays in the log until it may, so that a successor sends them if it never does.
+/// A command with an idempotency key is not proposed between two leases: it would be refused, and the refusal stored
+/// under the key of the next lease.
+///
+/// A fenced node has not sent its BYEs. Their call stays in the replicated state until the node can send them, so that
+/// a successor does so if it never can.
 pub fn has_to_wait(command: &Command, lease: Lease) -> bool {
     match command {
         Command::RefuseCall { .. } => lease.epoch.is_none(),

@@ -1,19 +1,17 @@
-//! One table from causes to what a phone hears and what is counted.
+//! Maps hangup causes to SIP responses, Q.850 codes and metric labels, and SIP responses and Raft refusals to causes.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_state::{CallDirection, Cause, NodeEpoch, Refusal};
 
-/// What a phone is answered.
+/// The SIP response and metric label for a cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Answer {
-    /// SIP status.
     pub status: u16,
-    /// Reason phrase.
     pub reason: &'static str,
-    /// Seconds for `Retry-After`, where trying again makes sense.
+    /// `Retry-After` in seconds, where a retry makes sense.
     pub retry_after_s: Option<u32>,
-    /// Label in `tandem_calls_total{result}`.
+    /// The value of `result` in `tandem_calls_total`.
     pub metric: &'static str,
 }
 
@@ -25,7 +23,7 @@ const fn later(status: u16, reason: &'static str, metric: &'static str, seconds:
     Answer { status, reason, retry_after_s: Some(seconds), metric }
 }
 
-/// What a caller is told when a call that was not answered ends for `cause`.
+/// The response to the caller when an unanswered call ends with `cause`.
 pub fn answer_for(cause: Cause) -> Answer {
     match cause {
         Cause::NormalClearing => answer(487, "Request Terminated", "normal_clearing"),
@@ -57,11 +55,12 @@ pub fn answer_for(cause: Cause) -> Answer {
     }
 }
 
-/// The same in this direction: that no carrier took a call to outside says nothing of the callee.
+/// Like [`answer_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503, because
+/// that says nothing about the callee.
 pub fn answer_in(direction: CallDirection, cause: Cause) -> Answer {
     match (direction, cause) {
         (CallDirection::Outbound, Cause::Unreachable) => answer(503, "Service Unavailable", "unreachable"),
-        // A tenant's money and rights are no business of a stranger whose call it forwards.
+        // Hide the tenant's credit and permissions from an external caller whose call is forwarded.
         (
             CallDirection::Inbound,
             Cause::NoCredit
@@ -75,29 +74,30 @@ pub fn answer_in(direction: CallDirection, cause: Cause) -> Answer {
     }
 }
 
-/// Why a callee's final response ended its leg.
+/// The cause for a callee's final response.
 pub fn cause_of_status(status: u16) -> Cause {
     match status {
         603 | 607 | 608 => Cause::Declined,
         480 | 487 => Cause::NoAnswer,
         404 | 604 | 484 | 485 => Cause::UnknownNumber,
-        // Where a phone would send us instead (3xx) is not asked.
+        // A phone's redirect (3xx) is not followed.
         300..=399 | 408 | 410 | 430 | 502 | 503 | 504 => Cause::Unreachable,
         415 | 488 | 606 => Cause::MediaNotAcceptable,
-        // One that nobody knows means what the first of its hundred does (RFC 3261 section 8.1.3.2).
+        // An unknown status is treated as the x00 of its class (RFC 3261 section 8.1.3.2).
         486 | 600..=699 => Cause::Busy,
         401 | 403 | 407 => Cause::Forbidden,
         _ => Cause::Failed,
     }
 }
 
-/// Whether another carrier may take a call that one has refused so: it can't, does not serve us, or sends us elsewhere. All else is said of
-/// the callee.
+/// Whether to fail over to the next carrier after this status: the carrier cannot complete the call, does not serve us,
+/// or redirects. Any other status is about the callee.
 pub fn another_carrier_may(status: u16) -> bool {
     matches!(status, 300..=399 | 401 | 402 | 403 | 407 | 408 | 415 | 488 | 500..=599)
 }
 
-/// Whether a carrier says "busy" of its own lines, and not of the callee (Q.850 causes of class 2 and 41).
+/// Whether the `Reason` header reports congestion at the carrier rather than a busy callee (Q.850 class 2, resource
+/// unavailable).
 pub fn is_congested(message: &Message) -> bool {
     let reasons = message.values(Header::Reason).filter(|reason| reason.trim_start().starts_with("Q.850"));
     let causes =
@@ -105,8 +105,8 @@ pub fn is_congested(message: &Message) -> bool {
     causes.into_iter().any(|cause| matches!(cause.trim(), "34" | "38" | "41" | "42" | "44" | "47"))
 }
 
-/// What one side answered to a request inside its dialog, as the other side may hear it: what is between neighbours
-/// only (a challenge, a redirection, an extension, an overload) means nothing there.
+/// The status to relay to the other leg for a response to an in-dialog request. Hop-by-hop responses (challenge,
+/// redirect, unsupported extension, overload) would be meaningless there, and are replaced.
 pub fn passed_on(status: u16) -> u16 {
     match status {
         401 | 407 => 403,
@@ -116,7 +116,8 @@ pub fn passed_on(status: u16) -> u16 {
     }
 }
 
-/// Which of several failed targets speaks for the call: the higher wins (a callee who decides beats one who is away).
+/// Ranks the causes of several failed targets; the highest becomes the call's cause. A callee who declines or is busy
+/// outranks one who is unreachable.
 pub fn weight(cause: Cause) -> u8 {
     match cause {
         Cause::Declined => 9,
@@ -174,7 +175,7 @@ pub fn q850(cause: Cause) -> u8 {
     }
 }
 
-/// Why a call can't go on when the replicated state refuses its command.
+/// The cause with which a call ends when the replicated state refuses its command.
 pub fn cause_of_refusal(refusal: &Refusal) -> Cause {
     match refusal {
         Refusal::LimitReached { .. } | Refusal::TrunkFull(_) => Cause::LimitReached,
@@ -205,7 +206,7 @@ pub fn cause_of_refusal(refusal: &Refusal) -> Cause {
     }
 }
 
-/// The epoch under which a node may propose once more what was refused only because its lease had ended.
+/// The epoch under which to propose a command again, if it was refused only because the node's lease had ended.
 pub fn next_epoch(refusal: &Refusal) -> Option<NodeEpoch> {
     let (Refusal::StaleNodeEpoch { current: epoch } | Refusal::NoLease { epoch }) = refusal else {
         return None;

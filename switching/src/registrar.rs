@@ -1,4 +1,4 @@
-//! The registrar (RFC 3261 section 10.3): from an authenticated REGISTER to what changes, and to its answer.
+//! The registrar (RFC 3261 section 10.3): turns an authenticated REGISTER into binding changes and a response.
 
 pub mod nat_keepalive;
 mod outbound;
@@ -19,16 +19,16 @@ use crate::requests::authentication::User;
 pub use outbound::accepted_with;
 use registration::BindingId;
 
-/// Bounds of what a phone may ask for.
+/// Limits for registrations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bounds {
-    /// Less is answered 423 (RFC 3261 section 10.3 step 7).
+    /// A shorter expiry gets 423 (RFC 3261 section 10.3 step 7).
     pub expires_min_s: u32,
-    /// More is granted this.
+    /// A longer expiry is reduced to this.
     pub expires_max_s: u32,
-    /// Asked for nothing, granted this.
+    /// Granted if the request names no expiry.
     pub expires_default_s: u32,
-    /// Contacts of one address of record.
+    /// Per address of record.
     pub contacts_max: usize,
 }
 
@@ -38,66 +38,57 @@ impl Default for Bounds {
     }
 }
 
-/// The log holds this many times the granted expiry, so that only each such refresh costs an entry.
+/// The replicated (coarse) expiry is this multiple of the granted one, so that most refreshes need no Raft log entry.
 const COARSE_FACTOR: u64 = 8;
-/// A refresh goes to the log when less than so many granted expiries are left there.
+/// A refresh is committed when fewer than this many granted periods remain of the coarse expiry.
 const COARSE_LEFT: u64 = 2;
 
-/// What a REGISTER leads to.
+/// The registrar's decision on a REGISTER.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Plan {
-    /// Answered at once with a failure.
+    /// Reject the request.
     Refused {
-        /// The status.
         status: u16,
         /// `Min-Expires`, with 423.
         min_expires_s: Option<u32>,
     },
-    /// Answered 420: it needs what is not known here (RFC 3261 section 8.2.2.3).
+    /// Respond with 420: the request requires an unsupported extension (RFC 3261 section 8.2.2.3).
     Unsupported {
-        /// `Unsupported`.
+        /// The value of the `Unsupported` header.
         tags: String,
     },
-    /// To be carried out in order, all of it, and then answered with the bindings that are there.
+    /// Apply all changes in order, then respond with the current bindings.
     Changes(Vec<Change>),
 }
 
-/// One change of a binding.
+/// A change to one binding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
-    /// Only its exact expiry moves: no log entry.
+    /// Extends only the exact expiry, without a Raft log entry.
     Refresh {
-        /// Which.
         id: BindingId,
-        /// For how long.
         expires_s: u32,
     },
-    /// A log entry makes or changes it.
+    /// Creates or updates the binding through the Raft log.
     Bind {
-        /// Which.
         id: BindingId,
-        /// For how long.
         expires_s: u32,
-        /// The command.
         command: Box<Command>,
     },
-    /// A log entry removes it.
+    /// Removes the binding through the Raft log.
     Unbind {
-        /// Which.
         id: BindingId,
-        /// The command.
         command: Box<Command>,
     },
 }
 
-/// Who registers, from where, under which lease.
+/// The origin of a REGISTER.
 #[derive(Debug, Clone)]
 pub struct Source<'a> {
     /// The authenticated user.
     pub user: &'a User,
-    /// How the REGISTER came.
     pub flow: &'a Flow,
-    /// The acting node's epoch.
+    /// The lease epoch of the node that handles the request.
     pub node_epoch: NodeEpoch,
 }
 
@@ -114,7 +105,8 @@ pub fn plan(state: &State, now: Now, bounds: &Bounds, source: &Source<'_>, reque
     }
 }
 
-/// Whether the log would hear of a REGISTER, if it is by whom it says: what can be known before its proof is looked at.
+/// Whether a REGISTER would need a Raft log entry, assuming that its claimed identity is true. This can be checked
+/// before authentication.
 pub fn needs_log(
     state: &State,
     now: Now,
@@ -131,7 +123,7 @@ pub fn needs_log(
     }
 }
 
-/// Whom a REGISTER is about, by its own word.
+/// The user in the To header, unauthenticated.
 fn claimed(state: &State, request: &Message) -> Option<User> {
     let record = Uri::parse(request.to().uri).ok()?;
     let (tenant, config) = state.tenant_by_domain(record.host)?;
@@ -144,7 +136,7 @@ fn refused(status: u16) -> Plan {
     Plan::Refused { status, min_expires_s: None }
 }
 
-/// `Contact: *` stands alone and with `Expires: 0` (section 10.2.2).
+/// `Contact: *` must be the only contact, and needs `Expires: 0` (section 10.2.2).
 fn remove_all(bound: &[&Binding], source: &Source<'_>, request: &Message) -> Plan {
     if request.expires() != Some(0) || request.values(Header::Contact).count() != 1 {
         return refused(400);
@@ -170,7 +162,7 @@ fn changes(
         return refusal;
     }
     let mut planned = Vec::with_capacity(contacts.len());
-    // One contact that stands twice is one binding; what it says first counts.
+    // A duplicate contact is one binding; the first occurrence counts.
     let mut seen = Vec::with_capacity(contacts.len());
     for contact in contacts {
         let asked = contact.expires().or(request.expires()).unwrap_or(bounds.expires_default_s);
@@ -201,8 +193,8 @@ fn changes(
     Plan::Changes(planned)
 }
 
-/// The bindings of which some have to make room for these changes, and how many: a phone that lost its memory registers anew, and
-/// must not be locked out by what it left behind.
+/// If the changes would exceed the contact limit: the bindings that may be evicted, and how many must go. A phone that
+/// registers a new contact after a reboot must not be locked out by its stale bindings.
 pub(crate) fn crowd(
     state: &State,
     bounds: &Bounds,
@@ -217,7 +209,7 @@ pub(crate) fn crowd(
     (added > 0 && surplus > 0).then_some((others, surplus))
 }
 
-/// Removes as many of a crowd: first who does not answer, then who was not heard for the longest time.
+/// Evicts the surplus bindings: unreachable phones first, then those that expire first.
 pub(crate) fn make_room(
     (crowd, surplus): &(Vec<Binding>, usize),
     told: &[Option<PhoneStatus>],
@@ -239,7 +231,7 @@ impl Change {
         }
     }
 
-    /// By how many bindings there are more after it.
+    /// The change in the number of bindings.
     fn adds(&self) -> isize {
         match self {
             Change::Bind { command, .. } => match **command {
@@ -252,7 +244,7 @@ impl Change {
     }
 }
 
-/// Within one Call-ID, CSeq must rise (section 10.3 step 7).
+/// CSeq must increase within one Call-ID (section 10.3 step 7).
 fn out_of_order(binding: &Binding, request: &Message) -> bool {
     binding.spec.call_id == request.call_id() && request.cseq().number <= binding.spec.cseq
 }
@@ -290,7 +282,8 @@ fn bind(
     Change::Bind { id, expires_s: granted_s, command: Box::new(command) }
 }
 
-/// A refresh that changes nothing: Call-ID and CSeq may move on, the log keeps those of the last entry.
+/// Whether a refresh changes nothing but CSeq and expiry. The replicated state keeps those of the last committed
+/// REGISTER.
 fn same_but_time(old: &NewBinding, new: &NewBinding) -> bool {
     old.contact == new.contact
         && old.flow == new.flow
@@ -314,13 +307,13 @@ fn unbind(binding: &Binding, source: &Source<'_>) -> Change {
     Change::Unbind { id, command: Box::new(command) }
 }
 
-/// Fit to be the request URI of an INVITE.
+/// Whether the URI can be the Request-URI of an INVITE.
 fn is_callable(uri: &str) -> bool {
     !uri.is_empty() && uri.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
-/// RFC 5626: instance and reg-id of one of several flows, the instance alone of any other phone that gives it, else the
-/// contact's URI.
+/// The binding key: instance and reg-id for an RFC 5626 flow, the instance alone for any other phone that sends one,
+/// and otherwise the contact URI.
 fn key_of(request: &Message, contact: &NameAddr<'_>) -> Option<BindingKey> {
     let uri = Uri::parse(contact.uri).ok()?;
     let flow = outbound::flow_of(request, contact);
@@ -330,7 +323,7 @@ fn key_of(request: &Message, contact: &NameAddr<'_>) -> Option<BindingKey> {
     })
 }
 
-/// The parts of a contact URI that tell two apart (section 19.1.4, with parameters that phones change left out).
+/// The parts of a contact URI that identify it (section 19.1.4, without the parameters that phones vary).
 fn canonical(uri: &Uri<'_>) -> String {
     let user = uri.user_text().unwrap_or_default();
     let port = uri.port.map(|port| format!(":{port}")).unwrap_or_default();
@@ -339,7 +332,7 @@ fn canonical(uri: &Uri<'_>) -> String {
     format!("sip:{user}@{}{port}{transport}", uri.host.to_ascii_lowercase())
 }
 
-/// A phone's text, cut at a character's end.
+/// Truncates at a character boundary.
 fn shortened(text: &str, bytes_max: usize) -> String {
     let mut end = text.len().min(bytes_max);
     while !text.is_char_boundary(end) {
@@ -348,7 +341,7 @@ fn shortened(text: &str, bytes_max: usize) -> String {
     text.get(..end).unwrap_or_default().to_owned()
 }
 
-/// `Contact` values of the answer: every binding with what is left of it.
+/// The `Contact` values of the 200: every binding with its remaining lifetime.
 pub fn contact_values(bindings: &[(Binding, ClusterTime)], now: ClusterTime) -> Vec<String> {
     bindings
         .iter()
@@ -365,7 +358,7 @@ fn contact_value(binding: &Binding, left_s: u64) -> String {
     format!("<{}>;expires={left_s}{instance}", binding.spec.contact)
 }
 
-/// The revision that a `Bind` was given, to be told to its actor.
+/// The revision that a `Bind` was assigned, for the binding's actor.
 pub fn bound_revision(reply: &tandem_state::Reply) -> Option<Revision> {
     match reply {
         tandem_state::Reply::Bound(revision) => Some(*revision),

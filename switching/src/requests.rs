@@ -1,8 +1,8 @@
-//! Reception: takes requests outside of dialogs. Who asks, whether there is room for it, and what begins by it.
+//! Handles out-of-dialog requests: authenticates the sender, checks limits, and starts a call or a
+//! [task](crate::requests::task). Each supported method is one row of `METHODS`.
 //!
-//! A method that is taken is one row of [`METHODS`]; what it begins is a call, or an [errand](crate::requests::task).
-//!
-//! It must never know: transactions, sockets, media. There is one for each node, as it counts what all phones ask.
+//! A node has one handler, because its rate limits cover all phones. The handler knows nothing about transactions,
+//! sockets or media.
 
 pub mod authentication;
 pub(crate) mod challenges;
@@ -44,15 +44,15 @@ use task::Errand;
 pub use invite::{Joins, NewCall};
 pub use register_task::Registering;
 
-/// How a method is taken outside of dialogs.
+/// The handler for one method.
 struct Row {
     method: Method,
-    /// It begins something new, which a node without a quorum can't do.
+    /// The method starts new work, which needs a quorum.
     is_new_work: bool,
     take: fn(&mut Reception, &Known<'_>, Request),
 }
 
-/// Every method that is taken outside of dialogs.
+/// The methods that are accepted outside a dialog.
 static METHODS: [Row; 5] = [
     Row { method: Method::Invite, is_new_work: true, take: Reception::invite },
     Row { method: Method::Register, is_new_work: true, take: Reception::register },
@@ -61,7 +61,7 @@ static METHODS: [Row; 5] = [
     Row { method: Method::Options, is_new_work: false, take: Reception::options },
 ];
 
-/// `Allow`: what this switch takes, in dialogs and outside.
+/// The `Allow` value: all in-dialog and out-of-dialog methods.
 pub fn allow() -> String {
     let in_calls = call::ALLOW.split(", ");
     let outside = METHODS.iter().map(|row| row.method.as_str());
@@ -69,45 +69,42 @@ pub fn allow() -> String {
     in_calls.chain(outside).collect::<Vec<&str>>().join(", ")
 }
 
-/// What a node's reception goes by.
 #[derive(Debug, Clone)]
 pub struct Terms {
-    /// Any node's nonces are checked with it.
+    /// Verifies the nonces of every node.
     pub nonces: NonceKey,
-    /// Of calls.
+    /// The settings for new calls.
     pub settings: Settings,
-    /// Of registrations.
     pub bounds: registrar::Bounds,
-    /// Of registrations that need the log.
+    /// Limits for requests that need a Raft log entry.
     pub intake: register_pacing::Bounds,
-    /// Calls that the node has at most.
+    /// The maximum number of calls on this node.
     pub calls_max: usize,
 }
 
-/// What reception asks for.
 #[derive(Debug)]
 pub enum Output {
-    /// Answer a request.
+    /// Respond to a request.
     Answer(Request, Answer),
-    /// Open a media session for this call, and give both to [`Reception::begin`].
+    /// Open a media session for this call, and pass both to [`RequestHandler::begin`].
     Begin(Box<NewCall>),
-    /// Let this user take a call that is up, by [`Reception::join`].
+    /// Connect a user to an existing call, through [`RequestHandler::join`].
     Join(Box<Joins>),
-    /// This call is refused: run [`task::WriteCdr`] for it.
+    /// The call was refused: run [`task::WriteCdr`] for it.
     Refused(Box<RefusedCall>),
-    /// Run this: it has a place in the line for the log, is told its turn, and gives the place back by [`Intake::done`].
+    /// Queue this task. It holds a slot in the pacer, starts on [`task::Input::Start`], and must release the slot with
+    /// [`RegisterPacer::release`].
     Enlist(Box<dyn Errand>),
-    /// A binding is refreshed for so many seconds.
+    /// A binding was refreshed for this many seconds.
     Refreshed(BindingId, u32),
-    /// Put this to the log; nobody waits for it.
+    /// Propose this command without waiting for the outcome.
     Propose(Box<Command>),
-    /// Say nothing to this request.
+    /// Drop the request without a response.
     Drop(Request),
-    /// Count this.
     Count(Count),
 }
 
-/// Whether somebody dials what reaches help in the tenant that he names.
+/// Whether the request is an INVITE to an emergency number of the tenant that it claims.
 pub(crate) fn wants_help(known: &Known<'_>, request: &Message) -> bool {
     let dialled = || Some(Uri::parse(request.request_uri()).ok()?.number()?.into_owned());
     let tenant = || claimed(known.view, request).map(|(tenant, _)| tenant);
@@ -115,7 +112,7 @@ pub(crate) fn wants_help(known: &Known<'_>, request: &Message) -> bool {
     *request.method() == Method::Invite && tenant().zip(dialled()).is_some_and(is_emergency)
 }
 
-/// See the module.
+/// A node's handler for out-of-dialog requests.
 #[derive(Debug)]
 pub struct Reception {
     terms: Terms,
@@ -123,13 +120,13 @@ pub struct Reception {
     used_nonces: UsedNonces,
     challenged: Challenged,
     guesses: Guesses,
-    /// Of registrations that need the log.
+    /// Paces the requests that need a Raft log entry.
     pub intake: Intake,
     outputs: VecDeque<Output>,
 }
 
 impl Reception {
-    /// Opens at `now`: what a predecessor took is not known, so older nonces are asked anew.
+    /// Nonces issued before `now` count as stale, because their earlier uses are unknown.
     pub fn new(terms: Terms, now: ClusterTime) -> Reception {
         Reception {
             rates: CallRates::default(),
@@ -142,7 +139,7 @@ impl Reception {
         }
     }
 
-    /// Takes a request outside of dialogs, at a node that holds its lease, or a call for help.
+    /// Handles an out-of-dialog request. The node must hold its lease, unless the request is an emergency call.
     pub fn receive(&mut self, known: &Known<'_>, request: Request) {
         let Some(row) = METHODS.iter().find(|row| row.method == *request.message.method()) else {
             return self.refuse_method(request);
@@ -150,7 +147,7 @@ impl Reception {
         match Uri::parse(request.message.request_uri()) {
             Err(UriError::Scheme) => return self.answer(request, Answer::of(416).forgotten()),
             Err(UriError::Host) => return self.answer(request, Answer::of(400).forgotten()),
-            // What is dialled is judged with the call.
+            // The dialled number is validated later, with the call.
             Ok(_) | Err(_) => {}
         }
         if row.is_new_work && !known.around.has_quorum() && !wants_help(known, &request.message) {
@@ -160,7 +157,6 @@ impl Reception {
         (row.take)(self, known, request);
     }
 
-    /// The next thing to carry out, in order.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
@@ -180,7 +176,7 @@ impl Reception {
     fn refuse_method(&mut self, request: Request) {
         match request.message.method() {
             Method::Ack => {}
-            // These are of dialogs alone, and this is none.
+            // These methods need an existing transaction or dialog.
             Method::Cancel | Method::Bye => self.answer(request, Answer::of(481).forgotten()),
             _ => self.answer(request, Answer::of(405).with(Header::Allow, allow()).forgotten()),
         }
@@ -190,7 +186,7 @@ impl Reception {
         self.answer(request, Answer::of(200).with(Header::Allow, allow()).forgotten());
     }
 
-    /// Who asks, if they prove it; else they are answered.
+    /// Authenticates the request. On failure, responds to it or drops it, and returns `None`.
     fn admit(&mut self, known: &Known<'_>, request: Request) -> Option<(User, Request)> {
         let from = request.flow.remote;
         let account = claimed(known.view, &request.message);
@@ -200,7 +196,8 @@ impl Reception {
             (known.now.steady_ms, known.now.cluster),
         );
         let tries = request.message.header(Header::Authorization).is_some();
-        // Whoever calls for help is heard, whatever his neighbours did.
+        // Emergency calls are exempt from throttling and bans, which another device on the same address may have
+        // caused.
         if !wants_help(known, &request.message) && self.guesses.is_dropped(known.view, now, asker, tries) {
             self.count(Count::of("tandem_auth_dropped_total"));
             self.put(Output::Drop(request));
@@ -230,7 +227,7 @@ impl Reception {
         None
     }
 
-    /// Nobody tells a phone why, but who looks after it is told.
+    /// Records a failed login. The phone never learns the reason, but administrators can see it.
     fn refused(&mut self, known: &Known<'_>, asker: Asker<'_>, request: &Request, why: RefusedFor) {
         let now_ms = known.now.steady_ms;
         if why != RefusedFor::UnknownDomain {
@@ -245,7 +242,7 @@ impl Reception {
         }
     }
 
-    /// 401, SHA-256 first; MD5 alone for who is known to need that.
+    /// Builds a 401 that offers SHA-256 first, or only MD5 to a client that is known to need that.
     fn challenge(&mut self, known: &Known<'_>, request: &Request, realm: &str, stale: bool) -> Answer {
         let salt = salt(known.node(), known.around.chance());
         let nonce = self.terms.nonces.issue((realm, request.flow.remote.ip()), known.now.cluster.0, salt);

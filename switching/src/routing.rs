@@ -1,4 +1,5 @@
-//! From what was dialled to whom it rings: one decision over the replicated state.
+//! Call routing: resolves a dialled extension, DID or feature code to phones or a call flow, from the replicated state.
+//! Applies DND, call waiting, blocked callers and call forwarding. [`trunks`] routes calls to and from the PSTN.
 
 pub(crate) mod caller_id;
 mod dial_plan;
@@ -31,50 +32,47 @@ use feature_codes::Code;
 use phones::targets_of;
 use trunks::Line;
 
-/// How many phones of one extension ring at once.
+/// The maximum number of an extension's phones that ring at once.
 pub const TARGETS_MAX: usize = 10;
 
-/// Where a call goes.
+/// The result of routing a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Route {
-    /// Seen from the tenant.
+    /// From the tenant's point of view.
     pub direction: CallDirection,
-    /// Who is called.
     pub to: Party,
     /// The phones to ring, at most [`TARGETS_MAX`], preferred first.
     pub targets: Vec<Target>,
-    /// The start of the callflow that takes the call instead.
+    /// The start of the call flow that handles the call instead of `targets`.
     pub place: Option<Place>,
 }
 
-/// One phone to ring.
+/// One phone or trunk address to ring.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Target {
-    /// Its contact URI, the request URI of the INVITE.
+    /// The contact URI, which becomes the Request-URI of the INVITE.
     pub contact: String,
-    /// `Path` of its registration, the first Route of the INVITE.
+    /// The `Path` of the registration, which becomes the INVITE's `Route` headers.
     pub path: Vec<String>,
-    /// How it is reached.
     pub flow: Flow,
-    /// `host:port` of the flow's node as that phone knows it: for Via and Contact.
+    /// The `host:port` by which the target knows the flow's node, for Via and Contact.
     pub sent_by: String,
-    /// Other flows of the same phone (RFC 5626 section 5.3), or other ways to outside: tried in this order, one after the other, when
-    /// this one fails.
+    /// Fallbacks, tried in sequence if this target fails: other flows of the same phone (RFC 5626 section 5.3), or
+    /// other trunk addresses.
     pub next: Vec<Target>,
-    /// The trunk, where it leads to outside.
+    /// Set for an outbound call.
     pub line: Option<Arc<Line>>,
-    /// The dialog there that the new one takes the place of (RFC 3891).
+    /// The `Replaces` header: the target's dialog that the new one replaces (RFC 3891).
     pub replaces: Option<String>,
-    /// Sound is encrypted there.
     pub srtp: bool,
-    /// It has so many channels: it rings when the log has found one.
+    /// The target has a channel limit, so the INVITE waits until a channel is reserved through the Raft log.
     pub is_counted: bool,
-    /// It is asked to answer by itself.
+    /// Ask the phone to auto-answer.
     pub is_intercom: bool,
 }
 
 impl Target {
-    /// By this way, with nothing that only some have.
+    /// A target with no optional properties.
     pub fn by(flow: Flow, sent_by: String, contact: String) -> Target {
         Target {
             contact,
@@ -91,32 +89,31 @@ impl Target {
     }
 }
 
-/// The node that routes, for phones whose own node is down.
+/// The local node, which contacts phones directly when their flow node is down.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Here {
-    /// Itself.
     pub node: NodeId,
-    /// Where it speaks SIP over UDP.
+    /// Its SIP addresses for UDP.
     pub udp: Vec<SocketAddr>,
 }
 
-/// A call that goes nowhere.
+/// A routing failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NoRoute {
-    /// Who was meant, as far as known.
+    /// The intended callee, as far as known.
     pub to: Party,
-    /// Why not.
     pub cause: Cause,
 }
 
 impl Route {
-    /// The switch itself takes the call.
+    /// A route to a call flow, which Tandem answers itself.
     pub(crate) fn served(to: Party, place: Option<Place>) -> Route {
         Route { direction: CallDirection::Internal, to, targets: Vec::new(), place }
     }
 }
 
-/// As [`route`], for a caller who may withhold his number: he is refused as that number, and as anonymous.
+/// Like [`route`], for a caller who may withhold the caller ID. Such a call is declined if the callee blocks either the
+/// number or anonymous calls.
 pub(crate) fn route_caller(
     state: &State,
     here: &Here,
@@ -130,27 +127,28 @@ pub(crate) fn route_caller(
     }
 }
 
-/// Why an extension does not take this caller's call now.
+/// The cause, if the extension rejects this caller: blocked caller, DND, or busy with call waiting off.
 fn unwilling(state: &State, tenant: TenantId, extension: &Extension, from: &str) -> Option<Cause> {
     let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-    // People write numbers as they would dial them.
+    // Users enter blocked numbers as they would dial them.
     let is_written = |refused: &String| e164(rules, refused).is_some_and(|refused| refused == from);
     if extension.refuses(from) || extension.refuses.iter().any(is_written) {
         return Some(Cause::Declined);
     }
     let talks = || state.calls.legs_per_number.contains_key(&(tenant, extension.number.clone()));
-    // Whom the switch calls for himself has asked for that.
+    // A call that Tandem originates for the extension itself was requested, so it overrides DND.
     let is_quiet = from != extension.number && extension.is_quiet(state.time, from);
     (is_quiet || (extension.one_call && talks())).then_some(Cause::Busy)
 }
 
-/// Whether the forwards of an extension count for this caller: who takes its calls reaches it, and nobody comes so to where help is.
+/// Whether the extension's call forwarding applies. It does not if the caller is a forwarding target, or if a target is
+/// an emergency number.
 fn diverts(state: &State, tenant: TenantId, extension: &Extension, from: &str) -> bool {
     let mut to = extension.forward.iter().flat_map(|forward| forward.targets());
     to.all(|to| to != from && !state.is_emergency(tenant, to))
 }
 
-/// Finds whom `dialled` reaches for a user of `tenant`.
+/// Routes `dialled` within the tenant.
 pub fn route(
     state: &State,
     here: &Here,
@@ -227,7 +225,8 @@ pub fn route(
     Ok(Route { direction: CallDirection::Internal, to, targets, place: None })
 }
 
-/// The phones of an extension that answer by themselves. Whose calls go elsewhere is not to be spoken to there.
+/// Routes an auto-answer call. An extension that is on a call, or whose calls go to a call flow or are forwarded,
+/// counts as busy.
 fn intercom(state: &State, here: &Here, tenant: TenantId, from: &str, to: &str) -> Result<Route, NoRoute> {
     let mut route = route(state, here, tenant, from, to)?;
     let talks = linked_calls::talks(state, tenant, &route.to.number).next().is_some();
@@ -238,11 +237,11 @@ fn intercom(state: &State, here: &Here, tenant: TenantId, from: &str, to: &str) 
     Ok(route)
 }
 
-/// Phones that a callflow rings at once, of all extensions together.
+/// The maximum number of phones that a call flow rings at once, across all extensions.
 const SOUGHT_MAX: usize = 20;
 
-/// The phones that are wanted for a call that is up already: a callflow rings them, or somebody puts it through. `open` gives an end of the
-/// call's media session, while there are any.
+/// Resolves the targets that an existing call rings, for a call flow or a transfer. `open` allocates an end of the
+/// call's media session, while any are left.
 pub fn seek(
     known: &Known<'_>,
     tenant: TenantId,
@@ -260,7 +259,7 @@ pub fn seek(
         phones
     };
     let other = instead_of.and_then(|(_, leg)| known.view.call_of(leg)).filter(|call| call.tenant == tenant);
-    // A callflow has no need of who asked it.
+    // If the other call is in a call flow, dial its number again instead of replacing a leg.
     let flow = other.filter(|call| call.is_in_flow()).map(|call| vec![call.to.number.clone()]);
     if let Some((by, leg)) = instead_of.filter(|_| flow.is_none()) {
         let found = other.and_then(|call| talks_to(known, call, leg, by));
@@ -268,13 +267,13 @@ pub fn seek(
         let (phones, cause) = (draw(target.into_iter().collect()), Cause::NotRegistered);
         return vec![Sought { to, phones, place: None, cause }];
     }
-    // Who puts callers through to outside makes calls.
+    // Transfers to external numbers count towards the extension's call limit.
     let (made, limit) = known.view.calls_made(tenant, &from.number);
     let caller =
         Caller { own: Some(from), first: first.as_ref(), is_proved: *is_proved, ..Caller::default() };
     let others = made.saturating_sub((*is_own_call).into());
     let may_call = |number: &str| others < limit || known.view.is_emergency(tenant, number);
-    // These codes act for the caller, so nobody else may send him there.
+    // These feature codes act on the caller's own extension, so another party must not transfer the caller to them.
     let is_own_wish = first.as_ref().is_some_and(|caller| caller.number == from.number);
     let is_forced = |number: &str| {
         !is_own_wish && matches!(feature_codes::read(number), Some(Code::Set(_) | Code::Sit(_)))
@@ -315,8 +314,9 @@ pub fn seek(
     sought.collect()
 }
 
-/// Who talks to this leg in its call, and what reaches him in its place: his phone, where it is one of the tenant's that can do that, or
-/// else that call.
+/// For an attended transfer: the party that is bridged to `leg`, and the target that replaces its dialog. A tenant's
+/// phone gets INVITE with Replaces, with a linked call as the fallback. Any other party is reached through a linked
+/// call.
 fn talks_to(known: &Known<'_>, call: &Call, leg: LegId, by: CallId) -> Option<(Party, Target)> {
     let other = call.bridge.keys().find(|other| **other != leg)?;
     let other = known.view.calls.legs.get(other)?;

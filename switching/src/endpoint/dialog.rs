@@ -1,5 +1,5 @@
-//! Dialogs of this switch: how a message names one, and what the machine that owns it is told. A leg of a call is such a dialog,
-//! and nothing here knows of calls.
+//! Dialog IDs, their encoding in SIP tags and branches, and the events that a dialog's owner receives. A call leg is
+//! such a dialog, but this module knows nothing about calls.
 
 use std::fmt;
 
@@ -12,53 +12,51 @@ use tandem_state::{Flow, LegId, NodeId};
 use crate::failover::authority::Asked;
 use crate::machine::Machine;
 
-/// Names a dialog of ours. It stands in our tag, and in the branches of our requests before a dash.
+/// Identifies a local dialog. It is our tag, and the part before the dash in the branches of our requests.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DialogId(pub u128);
 
-/// The last bits of the ids of dialogs that no log knows. No other id ends so.
+/// The low bits that mark the ID of an unreplicated dialog. No other ID ends in them.
 const ALONE: u128 = 0xa10e;
 const LAST: u128 = 0xffff;
 
 impl DialogId {
-    /// The same as one of a call that no log knows: somebody needs help, and there is no quorum. Only this node speaks in it, with a lease
-    /// or without.
+    /// Marks the ID as that of an unreplicated call: an emergency call made without a quorum. Only this node signals in
+    /// the dialog, with or without a lease.
     #[must_use]
     pub fn alone(self) -> DialogId {
         DialogId(self.0 & !LAST | ALONE)
     }
 
-    /// Whether it is such a one.
     pub fn is_alone(self) -> bool {
         self.0 & LAST == ALONE
     }
 
-    /// The same if it is none, else one beside it.
+    /// Flips one bit if the ID happens to carry the unreplicated mark.
     pub(crate) fn among_others(self) -> DialogId {
         DialogId(self.0 ^ u128::from(self.is_alone()))
     }
 
-    /// The dialog in whose tag this is.
     pub fn of_tag(tag: &str) -> Option<DialogId> {
         tag.parse::<LegId>().ok().map(DialogId::from)
     }
 
-    /// The branch of a request of ours; a suffix tells an ACK's from its INVITE's.
+    /// The branch for an outgoing request. `suffix` distinguishes an ACK's branch from its INVITE's.
     pub(crate) fn branch(self, cseq: u32, suffix: &str) -> String {
         format!("{MAGIC_COOKIE}{self}-{cseq:x}{suffix}")
     }
 
-    /// The CSeq number of the request of this branch.
+    /// The CSeq number encoded in one of our branches.
     pub(crate) fn cseq_of_branch(branch: &str) -> u32 {
         branch.rsplit_once('-').and_then(|(_, hex)| u32::from_str_radix(hex, 16).ok()).unwrap_or(0)
     }
 
-    /// The dialog in which the request of this branch was made.
+    /// The dialog encoded in one of our branches.
     pub fn of_branch(branch: &str) -> Option<DialogId> {
         DialogId::of_tag(branch.strip_prefix(MAGIC_COOKIE)?.split_once('-')?.0)
     }
 
-    /// The dialog that a message to us names: in the branch of a response, or in our tag of a request.
+    /// The dialog of a received message, from the branch of a response or the To tag of a request.
     pub fn named_by(message: &Message) -> Option<DialogId> {
         match message.is_response() {
             true => DialogId::of_branch(message.via_top().branch?),
@@ -66,7 +64,7 @@ impl DialogId {
         }
     }
 
-    /// The dialog in which this switch says a message: in the branch of a request, or in our tag of a response.
+    /// The dialog of an outgoing message, from the branch of a request or the To tag of a response.
     pub fn spoken_in(message: &Message) -> Option<DialogId> {
         match message.is_response() {
             true => DialogId::of_tag(message.to().tag()?),
@@ -74,7 +72,7 @@ impl DialogId {
         }
     }
 
-    /// The node that drew the id.
+    /// The node that generated the ID.
     pub fn drawn_by(self) -> NodeId {
         NodeId(u64::try_from(self.0 >> 64).unwrap_or(0))
     }
@@ -104,41 +102,36 @@ impl fmt::Debug for DialogId {
     }
 }
 
-/// What the owner of a dialog is told of it.
+/// An event for the owner of a dialog.
 #[derive(Debug, Clone)]
 pub enum Event {
-    /// A request came (RFC 3261 section 12.2.2).
+    /// An in-dialog request arrived (RFC 3261 section 12.2.2).
     Request {
-        /// Its server transaction.
         key: ServerKey,
-        /// The request.
         message: Message,
-        /// How it came.
         flow: Flow,
     },
-    /// The ACK to a 2xx came (section 13.2.2.4); it has no transaction.
+    /// The ACK to a 2xx arrived (section 13.2.2.4). It has no transaction.
     Acknowledged(Message),
-    /// A response to a request of ours; of a 2xx to INVITE every copy (RFC 6026).
+    /// A response to one of our requests. Every retransmission of a 2xx to INVITE is delivered (RFC 6026).
     Response(Message),
-    /// A request of ours got no final response (section 8.1.3.1).
+    /// One of our requests got no final response (section 8.1.3.1).
     Unanswered {
-        /// Which request.
         method: Method,
-        /// Its CSeq number.
         cseq: u32,
     },
-    /// The far end cancels the INVITE by which it asked for the dialog (section 9.2); the CANCEL is answered.
+    /// The peer cancelled the initial INVITE (section 9.2). The endpoint has already responded to the CANCEL.
     Cancelled,
-    /// The far end asked for the dialog over a connection that is gone, and has no final answer.
+    /// The connection that carried the initial INVITE closed before the final response.
     AskerGone,
 }
 
-/// A machine that owns dialogs.
+/// A state machine that owns dialogs.
 pub trait OwnsDialogs: Machine {
-    /// What it is told, as an input.
+    /// Wraps a dialog event as an input of the machine.
     fn input_of(dialog: DialogId, event: Event) -> Self::Input;
 
-    /// Whether a request of ours in one of them may not leave now.
+    /// Whether an outgoing request in one of its dialogs must not be sent at present.
     fn holds_back(&self, _: &Asked) -> bool {
         false
     }

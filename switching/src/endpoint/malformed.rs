@@ -1,5 +1,5 @@
-//! Messages that can't be read: counted, and requests answered 400 as far as they can be, so that whoever builds a phone
-//! hears what is wrong. Bounded, because a source address over UDP may be forged.
+//! Malformed SIP messages. They are counted, and requests get 400 where a response can be built, so that the phone's
+//! developer sees what is wrong. Responses are rate-limited because UDP source addresses can be spoofed.
 
 use bytes::Bytes;
 use tandem_sip::message::{ParseError, refuse_malformed};
@@ -8,10 +8,10 @@ use tandem_state::Flow;
 use super::{Endpoint, Output};
 use crate::metric::Count;
 
-/// Answers in one second; what comes beyond is only counted.
+/// Responses per second. Further malformed messages are only counted.
 const ANSWERS_PER_S: u32 = 50;
 
-/// How many answers went out in the present second.
+/// Counts the responses in the current second.
 #[derive(Debug, Default)]
 pub(super) struct Answers {
     second: u64,
@@ -30,7 +30,7 @@ impl Answers {
 }
 
 impl Endpoint {
-    /// Nothing is remembered of such a message: a lost answer is asked for by the next retransmission.
+    /// Responds statelessly. If the response is lost, the retransmitted request triggers another.
     pub(super) fn refuse_unreadable(&mut self, now_ms: u64, flow: Flow, bytes: &Bytes, error: ParseError) {
         self.count(Count::of("tandem_sip_malformed_total"));
         let Some(answer) = refuse_malformed(bytes, error, flow.remote, &self.product) else { return };

@@ -1,8 +1,8 @@
-//! Where a sender of datagrams is heard.
+//! NAT detection and symmetric signalling (`rport`): where to send responses and requests to a UDP peer.
 //!
-//! Most phones send and listen at one port. Others (Cisco 79xx, gateways) send from any port and listen where their `Via`
-//! and `Contact` say. That is believed of a sender that writes the address which its datagrams come from: behind a
-//! translator only the way back is open.
+//! Most phones send and listen on one port. Others (Cisco 79xx, gateways) send from any port and listen where their
+//! `Via` and `Contact` say. Tandem trusts those headers only if they contain the packet's source IP address. Behind
+//! NAT, only the source address and port are reachable.
 
 use std::net::SocketAddr;
 
@@ -10,10 +10,10 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::Flow;
 
-/// What a URI or `Via` without a port means.
+/// The default for a URI or `Via` without a port.
 pub(crate) const PORT: u16 = 5060;
 
-/// By which way the sender of a request is answered (RFC 3261 section 18.2.2, RFC 3581 section 4).
+/// The flow for responses to a request (RFC 3261 section 18.2.2, RFC 3581 section 4).
 pub(crate) fn way_of_answers(flow: Flow, request: &Message) -> Flow {
     let via = request.via_top();
     if flow.is_connection() || !via.is_from(flow.remote.ip()) {
@@ -22,7 +22,7 @@ pub(crate) fn way_of_answers(flow: Flow, request: &Message) -> Flow {
     Flow { remote: via.response_address(flow.remote), ..flow }
 }
 
-/// By which way the sender of a request is asked something at its Contact.
+/// The flow for later requests to the sender's Contact.
 pub(crate) fn way_of_requests(flow: &Flow, request: &Message, contact: &str) -> Flow {
     if flow.is_connection() {
         return flow.clone();
@@ -36,7 +36,7 @@ pub(crate) fn way_of_requests(flow: &Flow, request: &Message, contact: &str) -> 
     }
 }
 
-/// That of a URI that names one.
+/// The socket address of a URI whose host is an IP address.
 pub(crate) fn address_of(uri: &str) -> Option<SocketAddr> {
     let uri = Uri::parse(uri).ok()?;
     Some(SocketAddr::new(uri.ip()?, uri.port.unwrap_or(PORT)))
@@ -53,7 +53,7 @@ mod tests {
         Flow { node: NodeId(1), transport, local, remote, connection: 0 }
     }
 
-    /// Ports of answers and of requests.
+    /// The destination ports for responses and for requests.
     fn heard_at(via: &str, contact: &str, transport: Transport) -> (u16, u16) {
         let request = format!(
             "REGISTER sip:acme.example SIP/2.0\r\nVia: SIP/2.0/UDP {via};branch=z9hG4bK1\r\nTo: <sip:1@a>\r\n\
@@ -74,13 +74,13 @@ mod tests {
         assert_eq!(
             udp("192.0.2.7:5060;rport", "sip:1@192.0.2.7:5060"),
             (49_152, 49_152),
-            "its port was changed"
+            "NAT changed the port"
         );
         assert_eq!(udp("10.0.0.7:5060", "sip:1@10.0.0.7:5060"), (49_152, 49_152));
         assert_eq!(
             udp("192.0.2.7:5060", "sip:1@192.0.2.9:5060"),
             (5060, 5060),
-            "no third party is sent anything"
+            "nothing is sent to a third party"
         );
         assert_eq!(heard_at("192.0.2.7:5060", "sip:1@192.0.2.7", Transport::Tcp), (49_152, 49_152));
     }

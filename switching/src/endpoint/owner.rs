@@ -1,4 +1,5 @@
-//! Whose a message is: dialogs come to this node and leave it, and its transactions come and go with them.
+//! Finds the node that owns a message and forwards it there. Adopts and abandons transactions when dialogs move between
+//! nodes.
 
 use std::collections::BTreeMap;
 
@@ -16,19 +17,19 @@ use crate::features::linked_calls;
 use crate::metric::Count;
 use crate::routing::feature_codes;
 
-/// Who takes a message.
+/// The node that must handle a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Taker {
-    /// This node.
     Here,
-    /// Another one, which owns its dialog or call.
+    /// Another node, which owns the dialog or call.
     At(NodeId),
-    /// Nobody: its call is this node's since a moment, and nobody goes on with it yet. As on a lossy link.
+    /// Drop the message, as a lossy link would: its call has just moved to this node and has no state machine yet.
     Nobody,
 }
 
-/// A BYE that was passed on. Who sent it by a connection does not repeat it, and the node that it went to may be frozen, or lost before the log
-/// knew of it: so it is passed on again until the call is over, as its sender would have by UDP (RFC 3261, timers E and F).
+/// A BYE that arrived on a connection and was forwarded. The sender does not retransmit it, and the owner may be
+/// frozen, or fail before it commits the hangup. This node therefore forwards it again until the call has ended, as a
+/// UDP sender would (RFC 3261, timers E and F).
 #[derive(Debug)]
 pub(super) struct Passed {
     flow: Flow,
@@ -40,18 +41,20 @@ pub(super) struct Passed {
 
 const T1_MS: u64 = 500;
 const T2_MS: u64 = 4_000;
-/// BYEs that are kept at most.
+/// The limit for forwarded BYEs, and for unsent ones.
 const PASSED_MAX: usize = 10_000;
 
-/// An INVITE that begins a call, or its CANCEL.
+/// Whether the message is an INVITE or a CANCEL.
 fn is_of_caller(message: &Message) -> bool {
     message.is_request() && matches!(message.method(), Method::Invite | Method::Cancel)
 }
 
 impl Endpoint {
-    /// A lease of a new epoch: this node lost all calls of the former one, so nothing more is asked in their dialogs, and who
-    /// asked there is not answered. That is so before anything is asked for a call that it got under the new one, whether or not
-    /// that may be said yet. What phones said goodbye to meanwhile is passed to whoever has their calls now.
+    /// Reacts to changes of the lease.
+    ///
+    /// A new epoch means that this node lost all calls of the previous one, so their transactions are abandoned. This
+    /// must happen before any request for a call of the new epoch is handled, even if it cannot be sent yet. Once the
+    /// lease is held, waiting BYEs are sent, and BYEs received while fenced go to the current owners of their calls.
     pub(super) fn follow_lease(&mut self, known: &Known<'_>) {
         let Some(epoch) = known.lease.epoch else { return };
         if self.epoch.replace(epoch).is_some_and(|former| former != epoch) {
@@ -76,16 +79,16 @@ impl Endpoint {
         }
     }
 
-    /// Whether a request of ours is a BYE that may not leave now, and there is room to keep it.
+    /// Whether an outgoing request is a BYE that must wait for the lease, and there is room to queue it.
     pub(super) fn waits_for_lease(&self, known: &Known<'_>, request: &Message) -> bool {
         let is_fenced = !known.lease.holds && !may_be_said_without(request.bytes());
         is_fenced && *request.method() == Method::Bye && self.unsent.len() < PASSED_MAX
     }
 
-    /// A BYE that was answered while this node might not act for its call.
+    /// Delivers a BYE that was answered while this node was fenced.
     fn offer(&mut self, known: &Known<'_>, flow: Flow, message: Message) {
         let Some(dialog) = DialogId::named_by(&message) else { return };
-        // By the log's word: a machine that is here may only not have heard yet that its call is another's.
+        // Trust the replicated state: a local state machine may not know yet that its call has moved.
         match owner_of(known.view, dialog, true) {
             Some(owner) if owner != known.node() => self.pass_on(known, owner, flow, message),
             Some(_) => {
@@ -96,7 +99,6 @@ impl Endpoint {
         }
     }
 
-    /// Who is to take a message from the wire.
     pub(super) fn taker(&self, known: &Known<'_>, message: &Message) -> Taker {
         match DialogId::named_by(message) {
             Some(dialog) if known.around.has_dialog(dialog) => Taker::Here,
@@ -109,8 +111,8 @@ impl Endpoint {
         }
     }
 
-    /// An INVITE whose transaction is not here may be a copy, of a caller that turned away from a node that was lost: then its
-    /// call has an owner.
+    /// An INVITE without a local transaction may be a retransmission from a caller that failed over from a lost node.
+    /// Its call then already has an owner.
     fn taker_of_invite(&self, known: &Known<'_>, message: &Message) -> Taker {
         if self.table.knows(&ServerKey::of_invite(message)) {
             return Taker::Here;
@@ -124,13 +126,13 @@ impl Endpoint {
                 _ => Taker::Here,
             },
             Some(call) if call.owner != known.node() => Taker::At(call.owner),
-            // Too late to cancel, which is told.
+            // The CANCEL is too late, and gets a response that says so.
             Some(call) if *message.method() == Method::Cancel && call.legs.iter().any(has_leg) => Taker::Here,
             Some(_) => Taker::Nobody,
         }
     }
 
-    /// Passes on what is for another node by the log's word. A machine that is here still is about to end.
+    /// Forwards a message if the replicated state names another owner. A remaining local state machine is about to end.
     pub(super) fn pass_on_to_owner(&mut self, known: &Known<'_>, flow: Flow, message: Message) {
         let owner = DialogId::named_by(&message).and_then(|dialog| owner_of(known.view, dialog, true));
         if let Some(owner) = owner.filter(|owner| *owner != known.node()) {
@@ -138,7 +140,7 @@ impl Endpoint {
         }
     }
 
-    /// See [`Passed`].
+    /// Keeps a BYE for retransmission, if it needs that. See [`ForwardedBye`].
     pub(super) fn keep_goodbye(&mut self, known: &Known<'_>, flow: &Flow, message: &Message) {
         let is_repeated = !FlowPeer(flow.clone()).is_reliable();
         if *message.method() != Method::Bye || !message.is_request() || is_repeated {
@@ -158,14 +160,14 @@ impl Endpoint {
             let Some(dialog) = DialogId::named_by(&passed.message) else { continue };
             let (flow, message) = (passed.flow.clone(), passed.message.clone());
             match known.view.call_of(dialog.into()).map(|call| call.owner) {
-                // The call is over.
+                // The call has ended.
                 None => continue,
                 Some(owner) if owner != known.node() => self.pass_on(known, owner, flow, message),
                 Some(_) if known.around.has_dialog(dialog) => {
                     self.table.receive(now_ms, FlowPeer(flow), message);
                     continue;
                 }
-                // It is ours since a moment.
+                // The call has just moved here and has no state machine yet.
                 Some(_) => {}
             }
             let wait_ms = (2 * passed.wait_ms).min(T2_MS);
@@ -177,13 +179,13 @@ impl Endpoint {
 
     pub(super) fn pass_on(&mut self, known: &Known<'_>, owner: NodeId, flow: Flow, message: Message) {
         self.count(Count::of("tandem_sip_passed_on_total"));
-        // What was passed on to us already stays: two nodes that each take the other for the owner must not play ball.
+        // Never forward twice: two nodes that each take the other for the owner would loop.
         if known.view.holder_of(&flow) == known.node() {
             self.put(Output::PassOn { owner, flow, message });
         }
     }
 
-    /// As if the INVITE had come here; the dialog that it asks for is there already.
+    /// Creates the INVITE's server transaction as if it had arrived here. Its dialog already exists.
     pub(super) fn adopt(&mut self, known: &Known<'_>, dialog: DialogId, invite: Message, flow: Flow) {
         let adopted = ServerKey::of(&invite);
         self.invites.insert(adopted.clone(), dialog);
@@ -201,7 +203,7 @@ impl Endpoint {
         let is_gone = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| dialogs.contains(&dialog));
         self.table.abandon(|branch| is_gone(DialogId::of_branch(branch)));
         self.unsent.retain(|(_, bye)| !is_gone(DialogId::spoken_in(bye)));
-        // A refusal to a phone's INVITE is repeated until its ACK comes.
+        // An error response to an INVITE would otherwise be retransmitted until its ACK arrives.
         self.table.abandon_invites(|tag| is_gone(DialogId::of_tag(tag)));
         for (key, _) in self.invites.iter().filter(|(_, dialog)| dialogs.contains(dialog)) {
             self.table.forget(key);
@@ -210,7 +212,8 @@ impl Endpoint {
         requests.iter().for_each(|key| self.table.forget(key));
     }
 
-    /// The log has given a call to this node, where nobody goes on with it yet: 481 would end it for a phone.
+    /// Whether the message's call is assigned to this node, which has not resumed it yet. A 481 would make the phone
+    /// end the call.
     pub(super) fn is_on_its_way(&self, known: &Known<'_>, message: &Message) -> bool {
         let call = DialogId::named_by(message).and_then(|dialog| known.view.call_of(dialog.into()));
         call.is_some_and(|call| call.owner == known.node())

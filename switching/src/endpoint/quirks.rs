@@ -1,27 +1,27 @@
-//! What is known of phones that can't do what the RFCs ask of them. Each entry says what was seen, and where.
+//! Interoperability workarounds for phones that violate the RFCs. Each entry records where the behaviour was seen.
 
 use tandem_sip::uri::Uri;
 
-/// Phones that give up on a challenge when any `WWW-Authenticate` of it names another algorithm than MD5, instead of
-/// passing over it (RFC 8760 section 2.4). By the beginning of their `User-Agent`.
+/// `User-Agent` prefixes of phones that give up on a challenge if any `WWW-Authenticate` names an algorithm other than
+/// MD5, instead of ignoring that header (RFC 8760 section 2.4).
 ///
-/// Seen: baresip 1.0 with libre 1.1 (Debian 12) answers a SHA-256 challenge with «Function not implemented», in either
-/// order of the two.
+/// Seen: baresip 1.0 with libre 1.1 (Debian 12) fails on a SHA-256 challenge with "Function not implemented", in either
+/// order of the two headers.
 const MD5_ALONE: [&str; 2] = ["baresip v0.", "baresip v1."];
 
-/// Whether a phone with this `User-Agent` may be offered SHA-256 beside MD5.
+/// Whether a phone with this `User-Agent` may be offered SHA-256 in addition to MD5.
 pub fn takes_sha256(user_agent: &str) -> bool {
     !MD5_ALONE.iter().any(|old| user_agent.starts_with(old))
 }
 
-/// Whether the `uri` in a phone's credentials stands for the URI that its request asks for (RFC 7616 section 3.4.6): so
-/// proof for one number is none for another. What differs on the way of honest requests is passed over:
-/// - Port, parameters and headers: phones and proxies add and drop them.
-/// - A host, where one of both is an address: the URI was rewritten by a router on the way.
-/// - All of it, when no user was signed: such a phone names the server that it sends to, which protects no number, and
-///   a phone that signs a user is not weakened by it.
+/// Whether the digest `uri` matches the Request-URI (RFC 7616 section 3.4.6), so that credentials for one number cannot
+/// be used for another. Differences that occur in legitimate requests are ignored:
+/// - Port, parameters and headers: phones and proxies add and remove them.
+/// - The host, if either one is an IP address: a router rewrote the URI.
+/// - Everything, if the digest URI has no user: such a phone signs the server's address, which protects no number. This
+///   does not weaken phones that do sign a user.
 ///
-/// Seen: SIPp 3.6 signs `sip:` with the address and port that it sends to, in every request.
+/// Seen: SIPp 3.6 signs `sip:` with the destination address and port, in every request.
 pub fn signs(signed: &str, asked: &str) -> bool {
     if signed == asked {
         return true;
@@ -53,7 +53,7 @@ mod tests {
         assert!(!signs("sip:102@acme.example", "sip:102@globex.example"));
         assert!(!signs("sip:101@acme.example", "sip:acme.example"));
         assert!(!signs("no uri", "sip:acme.example"));
-        assert!(signs("*", "*"), "what neither side can read is at least the same");
+        assert!(signs("*", "*"), "identical URIs match even if they cannot be parsed");
     }
 
     #[test]

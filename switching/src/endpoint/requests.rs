@@ -1,4 +1,5 @@
-//! Requests that made a server transaction: to whom each goes, and what the endpoint answers itself.
+//! Dispatches requests that created a server transaction, and sends the responses that the endpoint generates itself:
+//! 481, 501, and 503 while the node is fenced.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -13,31 +14,29 @@ use crate::metric::Count;
 use crate::requests;
 use crate::requests::response::Answer;
 
-/// BYEs that are kept for the owners of their calls, of one time without a lease.
+/// How many BYEs a fenced node keeps for the owners of their calls.
 const BYES_MAX: usize = 4_000;
 
-/// What a stranger is answered is no longer than so many times his request: its sender may be forged, and somebody else is hit by
-/// the answer. No phone asks so briefly.
+/// A stateless UDP response is at most this many times the size of its request. This limits amplification attacks with
+/// spoofed source addresses. No real phone sends a request that short.
 const ANSWER_FACTOR_MAX: usize = 3;
 
-/// When a phone may try again at a node without a quorum (an election takes about one second) or without a lease, in
-/// seconds; it had better try another one.
+/// The minimum `Retry-After` of a node without a lease or a quorum (an election takes about one second). The phone
+/// should preferably try another node.
 const UNREADY_RETRY_S: u64 = 2;
 
-/// What somebody is told who is sent away by an unready node: to come again in two to four seconds, by chance, so that not all
-/// come back in one.
+/// The 503 of a node that is not ready. `Retry-After` is random, from 2 to 4 s, so that the retries are spread out.
 pub(crate) fn unready(known: &Known<'_>) -> Answer {
     Answer::later(UNREADY_RETRY_S + known.around.chance() % (UNREADY_RETRY_S + 1))
 }
 
 impl Endpoint {
-    /// A request that made a server transaction.
     pub(super) fn new_request(&mut self, known: &Known<'_>, key: ServerKey, message: Message, flow: Flow) {
         let is_alone = || DialogId::named_by(&message).map(DialogId::is_alone);
         if !known.lease.holds && !is_alone().unwrap_or_else(|| requests::wants_help(known, &message)) {
             return self.fenced(known, &key, message, flow);
         }
-        // The method is looked at first (RFC 3261 section 8.2.1), then the dialog.
+        // Check the method first (RFC 3261 section 8.2.1), then the dialog.
         if matches!(message.method(), Method::Other(_)) {
             return self.answer(
                 known,
@@ -46,7 +45,7 @@ impl Endpoint {
                 &Answer::of(501).with(Header::Allow, requests::allow()).forgotten(),
             );
         }
-        // Dialogs of subscriptions have no machine: the log has all that is to be known of them.
+        // Subscription dialogs have no state machine: all their state is replicated.
         let is_watch = *message.method() == Method::Subscribe && DialogId::named_by(&message).is_none();
         if message.to().tag().is_some() && !is_watch {
             return self.in_dialog(known, key, message, flow);
@@ -54,8 +53,8 @@ impl Endpoint {
         self.put(Output::New(Request { key, message, flow }));
     }
 
-    /// What may be said without a lease: 503, and 200 to who hangs up, which ends talk and bill here at once.
-    /// The call may be another node's by now, which hears of it later.
+    /// Handles a request without a lease. A BYE gets 200, which stops media and charging here at once; the call may
+    /// have moved, and its owner gets the BYE later. Other requests get 503.
     fn fenced(&mut self, known: &Known<'_>, key: &ServerKey, message: Message, flow: Flow) {
         match message.method() {
             Method::Ack => {}
@@ -79,7 +78,7 @@ impl Endpoint {
             Some(dialog) => {
                 self.put(Output::Tell { dialog, event: Event::Request { key, message, flow } });
             }
-            // As on a lossy link: the phone says it again.
+            // Drop it as a lossy link would: the phone retransmits.
             None if self.is_on_its_way(known, &message) && flow.transport == Transport::Udp => {
                 self.table.forget(&key);
             }
@@ -97,7 +96,7 @@ impl Endpoint {
         }
     }
 
-    /// Answers outside of any dialog.
+    /// Sends a response that belongs to no dialog's state machine.
     pub(super) fn answer(&mut self, known: &Known<'_>, key: &ServerKey, request: &Message, answer: &Answer) {
         let now_ms = known.now.steady_ms;
         let tag = match (&answer.tag, answer.is_forgotten) {

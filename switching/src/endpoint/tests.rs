@@ -6,7 +6,7 @@ use tandem_state::{CallEpoch, CallId, LegId, State};
 
 const LEG: LegId = LegId((1 << 64) | 0xb0);
 
-/// An endpoint of node 1 with what surrounds it.
+/// An endpoint on node 1, with its context.
 struct Bench {
     endpoint: Endpoint,
     node: Node,
@@ -15,7 +15,7 @@ struct Bench {
 }
 
 impl Bench {
-    /// The leg's call is in the log, of this owner; its machine is here if that is this node.
+    /// Replicates the leg's call with this owner. If the owner is node 1, the dialog also has a local state machine.
     fn new(owner: u64) -> Bench {
         let mut state = fixture::state();
         fixture::add_call(&mut state, CallId(1), LEG, NodeId(owner), CallEpoch(1));
@@ -76,7 +76,7 @@ fn what_was_passed_on_to_this_node_is_not_passed_on_again() {
     assert_eq!(bench.tell(Input::Received { flow: by_another, message }), Vec::<String>::new());
 }
 
-/// What is said when that is due.
+/// Advances to the next timeout and returns the outputs.
 fn later(bench: &mut Bench) -> Vec<String> {
     let Some(due_ms) = bench.endpoint.poll_timeout(bench.now_ms) else { return Vec::new() };
     bench.now_ms = due_ms;
@@ -94,11 +94,11 @@ fn a_goodbye_that_came_by_a_connection_is_passed_on_until_its_call_is_over() {
     let mut bench = Bench::new(2);
     assert_eq!(goodbye(&mut bench), ["BYE for n2"]);
     assert_eq!((later(&mut bench), bench.now_ms), (vec!["BYE for n2".to_owned()], 500));
-    // Node 2 was lost: the call is another's now, and then this node's.
+    // Node 2 failed: the call moves to node 3, and then to this node.
     bench.state = Bench::new(3).state;
     assert_eq!((later(&mut bench), bench.now_ms), (vec!["BYE for n3".to_owned()], 1_500));
     bench.state = Bench::new(1).state;
-    assert_eq!(later(&mut bench), Vec::<String>::new(), "nobody here goes on with it yet");
+    assert_eq!(later(&mut bench), Vec::<String>::new(), "the call has not been resumed here yet");
     bench.node.dialogs.insert(LEG.into());
     assert_eq!(later(&mut bench), ["told BYE"]);
 
@@ -138,7 +138,7 @@ fn without_a_lease_a_goodbye_is_answered_and_its_owner_hears_of_it_later() {
     bench.node.lease.holds = true;
     bench.now_ms = 1_000;
     let due = bench.endpoint.poll_timeout(1_000).unwrap();
-    assert!(due <= 1_200, "nobody has to say anything for it: {due}");
+    assert!(due <= 1_200, "a timer fires without further input: {due}");
     bench.endpoint.handle_timeout(&bench.node.known(&bench.state, 1_000));
     assert!(bench.told().contains(&"BYE for n2".to_owned()));
 }
@@ -182,7 +182,7 @@ fn whoever_answers_a_call_that_nobody_has_is_hung_up() {
         Input::Received { flow: flow(0), message: Message::parse(text.into()).unwrap() }
     };
     let mut bench = Bench::new(1);
-    assert_eq!(bench.tell(answer(LegId((1 << 64) | 7))), ["stray"], "nobody has a phone there");
+    assert_eq!(bench.tell(answer(LegId((1 << 64) | 7))), ["stray"], "no phone is registered at that address");
     let binding = tandem_state::NewBinding { number: "102".into(), ..fixture::binding() };
     let bind = tandem_state::Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None };
     bench.state = fixture::state();
@@ -190,7 +190,7 @@ fn whoever_answers_a_call_that_nobody_has_is_hung_up() {
     fixture::add_call(&mut bench.state, CallId(1), LEG, NodeId(1), CallEpoch(1));
     let hung_up = ["ACK sip:102@192.0.2.7 SIP/2.0", "BYE sip:102@192.0.2.7 SIP/2.0"];
     assert_eq!(bench.tell(answer(LegId((1 << 64) | 7))), hung_up);
-    assert_ne!(bench.tell(answer(LEG)), hung_up, "somebody has it");
+    assert_ne!(bench.tell(answer(LEG)), hung_up, "the call has an owner");
     bench.node.lease.holds = false;
     assert_eq!(bench.tell(answer(LegId((1 << 64) | 8))), Vec::<String>::new());
 }

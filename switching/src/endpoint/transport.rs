@@ -1,9 +1,8 @@
-//! The log and SIP know the same transports, each by its own type.
+//! Converts between the transport types of the `state` and `sip` crates.
 
 use tandem_sip as sip;
 use tandem_state as state;
 
-/// What SIP knows of a flow's transport.
 pub fn in_sip(transport: state::Transport) -> sip::Transport {
     match transport {
         state::Transport::Udp => sip::Transport::Udp,
@@ -14,7 +13,6 @@ pub fn in_sip(transport: state::Transport) -> sip::Transport {
     }
 }
 
-/// What the log calls it.
 pub fn in_log(transport: sip::Transport) -> state::Transport {
     match transport {
         sip::Transport::Udp => state::Transport::Udp,

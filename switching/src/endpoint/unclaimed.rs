@@ -1,5 +1,5 @@
-//! A phone that takes a call which nobody has any more: the node that rang it is gone, or has begun anew, and the log never had the call.
-//! Without an ACK and a BYE its user would hear silence until his phone gives up.
+//! Hangs up on a phone that answers an orphaned call: the node that sent the INVITE failed or restarted before the call
+//! was replicated. Without an ACK and a BYE, the user would hear silence until the phone gives up.
 
 use std::net::IpAddr;
 
@@ -18,7 +18,8 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::in_sip;
 use crate::routing;
 
-/// Whether somebody may have been rung there: a phone of the extension that answers, or a carrier. Nobody else is sent anything.
+/// Whether Tandem could have sent an INVITE to this host: it has a phone of the answering extension, or is a carrier.
+/// Nothing is sent to other hosts.
 fn may_ring(known: &Known<'_>, host: IpAddr, answer: &Message) -> bool {
     let is_phone = || {
         let called = answer.to().parse_uri().ok()?;
@@ -30,7 +31,7 @@ fn may_ring(known: &Known<'_>, host: IpAddr, answer: &Message) -> bool {
     is_phone().is_some() || known.view.all_of::<Trunk>(TenantId::PROVIDER).any(|trunk| trunk.sends_from(host))
 }
 
-/// Whether this is an answer to an INVITE of such a call.
+/// Whether the message is a 2xx to the INVITE of an orphaned call.
 pub(super) fn is_unclaimed(known: &Known<'_>, host: IpAddr, message: &Message) -> bool {
     let is_answer = message.status().is_some_and(|status| (200..300).contains(&status));
     let dialog = DialogId::named_by(message).filter(|_| is_answer && message.cseq().method == Method::Invite);
@@ -44,9 +45,9 @@ pub(super) fn is_unclaimed(known: &Known<'_>, host: IpAddr, message: &Message) -
 }
 
 impl Endpoint {
-    /// Acknowledges the answer, and hangs up. Nothing is remembered of that: who missed the ACK answers again, and is told the same.
+    /// Sends ACK and BYE statelessly. A phone that misses the ACK retransmits its 2xx and gets both again.
     pub(super) fn hang_up_unclaimed(&mut self, known: &Known<'_>, flow: Flow, answer: &Message) {
-        // Our part of the dialog stands in the answer as in the INVITE.
+        // The response carries the same local dialog fields as the INVITE did.
         let Some(mut dialog) = Dialog::uac(answer, answer).ok().filter(|_| known.lease.holds) else { return };
         let Some(own) = DialogId::named_by(answer) else { return };
         let sent_by = routing::sent_by(known.view, &flow);
@@ -60,7 +61,7 @@ impl Endpoint {
             request.header(Header::UserAgent, &self.product).build()
         };
         let ack = via(dialog.ack(cseq), "a");
-        // More may have been said there since.
+        // The lost node may have sent further requests in the dialog.
         dialog.local_cseq = call::last_cseq(cseq) - 1;
         let bye = via(dialog.request(Method::Bye).header(Header::Reason, "Q.850;cause=41"), "");
         if let (Ok(ack), Ok(bye)) = (ack, bye) {

@@ -1,7 +1,8 @@
-//! What phones show of others (RFC 6665): who rings and who talks (RFC 4235), who is there (RFC 3856), and messages (RFC 3842).
+//! BLF (busy lamp field, RFC 4235), presence (RFC 3856) and subscribed MWI (RFC 3842): decides which subscriptions need
+//! a NOTIFY (RFC 6665), and builds it.
 //!
-//! Subscriptions are in the log, so that any node serves them. A phone is told by the node that holds its flow, or, while that is down, by
-//! the first of the others.
+//! Subscriptions are replicated, so any node can serve them. The phone's flow node sends the NOTIFY or, while that node
+//! is down, the live full node with the lowest ID.
 
 pub(crate) mod bodies;
 
@@ -24,10 +25,11 @@ use crate::features::settings;
 use crate::presence::mwi;
 use crate::routing;
 
-/// An extension of a tenant.
+/// A tenant and an extension number.
 pub type Who = (TenantId, String);
 
-/// Who rings and who talks, as the log has it. Followed only while somebody watches.
+/// The ringing and connected legs of each extension, derived from the replicated state. Tracked only while there are
+/// subscriptions.
 #[derive(Debug, Default)]
 pub struct Busy {
     before: Option<Arc<State>>,
@@ -35,7 +37,7 @@ pub struct Busy {
 }
 
 impl Busy {
-    /// Follows the log; gives the subscriptions, by tenant and id, whose phones may have to be told something else now.
+    /// Advances to a new view. Returns the subscriptions, as tenant and ID, that may need a NOTIFY.
     pub fn follow(&mut self, now: &Arc<State>) -> BTreeSet<(TenantId, String)> {
         if now.config.watches.is_empty() {
             *self = Busy::default();
@@ -53,7 +55,7 @@ impl Busy {
         told.chain(switched(&before, now)).chain(bereft(&before, now)).collect()
     }
 
-    /// Those who do something else now.
+    /// The extensions whose call, registration or DND state has changed.
     fn changed(&mut self, before: &State, now: &State) -> BTreeSet<Who> {
         let mut changed = BTreeSet::new();
         for item in before.calls.legs.diff(&now.calls.legs) {
@@ -96,7 +98,7 @@ impl Busy {
                 _ => None,
             }));
         }
-        // Whoever called talks from the moment that somebody answers him: his own leg may be as it was.
+        // A caller is connected as soon as the call is answered, even if the caller's own leg is unchanged.
         let answered = before.calls.active.diff(&now.calls.active).filter_map(|item| match item {
             DiffItem::Update { old: (_, old), new: (_, new) }
                 if old.answer.is_none() && new.answer.is_some() =>
@@ -109,13 +111,13 @@ impl Busy {
         changed
     }
 
-    /// The dialogs of an extension's phones.
+    /// The legs of an extension's phones.
     fn legs<'a>(&'a self, state: &'a State, who: &Who) -> impl Iterator<Item = &'a LegRecord> {
         self.legs.get(who).into_iter().flatten().filter_map(|leg| state.calls.legs.get(leg))
     }
 }
 
-/// The subscriptions to settings that are otherwise now.
+/// The subscriptions to feature codes whose BLF state has changed.
 fn switched(before: &State, now: &State) -> Vec<(TenantId, String)> {
     fn row<'a, V>(item: DiffItem<'a, 'a, Who, V>) -> (&'a Who, &'a V) {
         match item {
@@ -136,7 +138,7 @@ fn switched(before: &State, now: &State) -> Vec<(TenantId, String)> {
     told.collect()
 }
 
-/// The subscriptions of phones whose node is down since: it may have left unsaid what others do.
+/// The subscriptions of phones whose flow node has just gone down. That node may have left NOTIFYs unsent.
 fn bereft(before: &State, now: &State) -> Vec<(TenantId, String)> {
     let is_lost = |node: &NodeId| now.is_down(*node) && !before.is_down(*node);
     let lost: Vec<NodeId> = now.nodes.records.keys().copied().filter(is_lost).collect();
@@ -151,12 +153,12 @@ fn bereft(before: &State, now: &State) -> Vec<(TenantId, String)> {
     watches.map(|(row, _)| row.clone()).collect()
 }
 
-/// What of a leg is shown.
+/// The parts of a leg that BLF shows.
 fn shown(leg: &LegRecord) -> (&str, bool) {
     (&leg.party.number, leg.answered.is_some())
 }
 
-/// Whether somebody is in a conversation, or hears a callflow.
+/// Whether the leg is connected to another party or to a call flow.
 fn talks(state: &State, leg: &LegRecord) -> bool {
     let has_called = leg.direction == LegDirection::In;
     leg.answered.is_some()
@@ -174,29 +176,25 @@ fn watches_of<'a>(state: &'a State, who: &'a Who) -> impl Iterator<Item = &'a Wa
     by.filter_map(|by| state.find::<Watch>(who.0, &by.key)).filter(|watch| watch.of == who.1)
 }
 
-/// What a watcher's phone is told, and by which way.
+/// A NOTIFY and the flow to send it on.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Notice {
-    /// A NOTIFY.
     pub message: Message,
-    /// To the phone.
     pub flow: Flow,
 }
 
-/// A word to a watcher.
+/// The parameters for one NOTIFY.
 #[derive(Debug, Clone, Copy)]
 pub struct Word<'a> {
-    /// Whose extensions they are.
     pub tenant: TenantId,
-    /// The subscription.
     pub watch: &'a Watch,
-    /// The way by which the phone has just asked.
+    /// The flow of the SUBSCRIBE, if one triggered this NOTIFY.
     pub asked_by: Option<&'a Flow>,
-    /// Above that of the last word.
+    /// Must be higher than the CSeq of the previous NOTIFY.
     pub cseq: u32,
 }
 
-/// What a watcher is told next; `None` when it is another node's to say, or the phone is gone.
+/// Builds the next NOTIFY. `None` if another node must send it, or if the phone is not registered.
 pub fn notice(known: &Known<'_>, busy: &Busy, word: Word<'_>, product: &str) -> Option<Notice> {
     let Word { tenant, watch, asked_by, cseq } = word;
     let (view, now) = (known.view, known.now.cluster);
@@ -234,7 +232,7 @@ pub fn notice(known: &Known<'_>, busy: &Busy, word: Word<'_>, product: &str) -> 
             bodies::messages(view, tenant, domain, &watch.of),
         ),
     };
-    // A dialog of this node's own names the transaction.
+    // A fresh dialog ID of this node makes the branch unique.
     let branch = DialogId::from(known.draw_leg()).branch(cseq, "");
     let request = RequestBuilder::new(Method::Notify, &watch.contact).via(
         in_sip(flow.transport).name(),
@@ -256,7 +254,7 @@ pub fn notice(known: &Known<'_>, busy: &Busy, word: Word<'_>, product: &str) -> 
     Some(Notice { message, flow })
 }
 
-/// The registration of the phone that watches: the one with its Contact, or else the extension's latest.
+/// The subscriber's binding: the one whose Contact has the same host and port, or else the extension's latest.
 fn binding_of<'a>(state: &'a State, tenant: TenantId, watch: &Watch) -> Option<&'a Binding> {
     let place = |uri: &str| Uri::parse(uri).ok().map(|uri| (uri.host.to_ascii_lowercase(), uri.port));
     let there = place(&watch.contact);
@@ -265,7 +263,7 @@ fn binding_of<'a>(state: &'a State, tenant: TenantId, watch: &Watch) -> Option<&
     same.or_else(|| bound().max_by_key(|binding| binding.revision))
 }
 
-/// This node's way to the phone, if it is the one that speaks to it.
+/// The flow to the phone, if this node is responsible for notifying it.
 fn flow_from(known: &Known<'_>, binding: &Binding) -> Option<Flow> {
     let (view, flow) = (known.view, &binding.spec.flow);
     let holder = view.holder_of(flow);
@@ -276,7 +274,7 @@ fn flow_from(known: &Known<'_>, binding: &Binding) -> Option<Flow> {
     }
 }
 
-/// The node that does what one has to do.
+/// The live full node with the lowest ID.
 fn first_up(state: &State) -> Option<NodeId> {
     let full = state.nodes.records.values().filter(|node| node.role == Role::Full && !state.is_down(node.id));
     full.map(|node| node.id).min()
@@ -339,7 +337,7 @@ mod tests {
         answered.calls.active.get_mut(&CallId(1)).unwrap().answer = Some(ClusterTime(2));
         answered.calls.legs.get_mut(&LegId(7)).unwrap().direction = LegDirection::In;
         let answered = Arc::new(answered);
-        assert_eq!(busy.follow(&answered), told, "whoever called talks now");
+        assert_eq!(busy.follow(&answered), told, "the caller is connected");
         assert!(said(&busy, &answered).contains("<state>confirmed</state>"), "{}", said(&busy, &answered));
         assert_eq!(busy.follow(&free), told);
         assert!(said(&busy, &free).contains("<state>terminated</state>"), "{}", said(&busy, &free));

@@ -1,4 +1,5 @@
-//! Desk phones that get their settings from here are told when these have changed, and fetch them (`Event: check-sync`, which all makers know).
+//! Sends NOTIFY with `Event: check-sync` to a provisioned desk phone whose configuration has changed, so that the phone
+//! fetches it again. All vendors support this event.
 
 use imbl::ordmap::DiffItem;
 use tandem_sip::header::Header;
@@ -9,21 +10,19 @@ use tandem_state::{Binding, BindingKey, TenantId};
 
 use crate::registrar::nat_keepalive;
 
-/// Stands in branches, where no question and no leg has it.
+/// The branch prefix, distinct from those of OPTIONS pings and legs.
 const MARK: &str = "d";
 
-/// A phone that has to fetch its settings.
+/// A phone that must fetch its configuration again.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Outdated {
-    /// Whose it is.
     pub tenant: TenantId,
-    /// The extension that it has registered for.
+    /// The extension that the phone is registered for.
     pub extension: String,
-    /// Its MAC address.
     pub mac: String,
 }
 
-/// The phones whose settings are others now.
+/// The phones whose secret, extension or keys have changed.
 pub fn changed(before: &Rows<Device>, now: &Rows<Device>) -> Vec<Outdated> {
     let items = before.diff(now).filter_map(|item| {
         let DiffItem::Update { old: ((tenant, mac), old), new: (_, new) } = item else { return None };
@@ -35,8 +34,8 @@ pub fn changed(before: &Rows<Device>, now: &Rows<Device>) -> Vec<Outdated> {
 }
 
 impl Outdated {
-    /// Whether this is the phone's own registration: makers put its address into the instance (RFC 5626 section 4.1), or into what it says
-    /// of itself.
+    /// Whether the binding belongs to this phone. Vendors put the MAC address into the instance ID (RFC 5626 section
+    /// 4.1) or the `User-Agent`.
     pub fn has(&self, binding: &Binding) -> bool {
         let plain = |text: &str| text.replace([':', '-'], "").to_ascii_lowercase();
         let instance = match &binding.spec.key {
@@ -47,7 +46,7 @@ impl Outdated {
     }
 }
 
-/// What it is told; `None` when its contact can't be put into a message.
+/// Builds the NOTIFY. `None` if the binding's Contact is not valid in a request.
 pub fn notice(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
     nat_keepalive::request(Method::Notify, binding, sent_by, MARK, token)
         .header(Header::Contact, &format!("<sip:{sent_by}>"))

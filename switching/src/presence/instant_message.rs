@@ -1,4 +1,4 @@
-//! Texts on their way to phones.
+//! Delivers stored instant messages to phones with SIP MESSAGE (RFC 3428).
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::in_sip;
 use crate::routing;
 
-/// Those who have texts that they had not before.
+/// The extensions that have new messages.
 pub fn addressees(before: &Rows<Text>, now: &Rows<Text>) -> BTreeSet<(TenantId, String)> {
     let new = before.diff(now).filter_map(|item| match item {
         DiffItem::Add((tenant, _), text) => Some((*tenant, text.to.clone())),
@@ -24,7 +24,7 @@ pub fn addressees(before: &Rows<Text>, now: &Rows<Text>) -> BTreeSet<(TenantId, 
     new.collect()
 }
 
-/// What waits for an extension, the oldest first.
+/// An extension's undelivered messages, oldest first.
 pub fn waiting<'a>(state: &'a State, tenant: TenantId, number: &str) -> Vec<&'a Text> {
     let own = Reference { kind: Kind::Extension, key: number.to_owned() };
     let texts = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::Text);
@@ -32,7 +32,7 @@ pub fn waiting<'a>(state: &'a State, tenant: TenantId, number: &str) -> Vec<&'a 
     texts.filter(|text| text.to == number).collect()
 }
 
-/// A text as a phone gets it. Its answer has the text's id in our tag.
+/// Builds the MESSAGE for a phone. The From tag is the message ID, so the response identifies the message.
 pub fn to_phone(known: &Known<'_>, text: &Text, binding: &Binding, product: &str) -> Option<Message> {
     let spec = &binding.spec;
     let domain = &known.view.tenant(spec.tenant)?.domain;

@@ -1,5 +1,6 @@
-//! The message lamp of a phone (RFC 3842). It is told how many messages there are when that changes, and after each registration. Nobody
-//! has to subscribe for that, and a word that is lost is made good by the next one.
+//! Unsolicited MWI (message waiting indication, RFC 3842). A phone gets its voicemail counts when they change and after
+//! each registration, without subscribing. The next NOTIFY makes up for a lost one. For subscribed MWI, see
+//! [`super::blf`].
 
 use std::collections::BTreeSet;
 
@@ -13,10 +14,10 @@ use tandem_state::{Binding, State, TenantId};
 use crate::presence::blf::bodies;
 use crate::registrar::nat_keepalive;
 
-/// Stands in branches, where no question and no leg has it.
+/// The branch prefix, distinct from those of OPTIONS pings and legs.
 const MARK: &str = "m";
 
-/// What the phone of a binding is told; `None` when its contact can't be put into a message.
+/// Builds the NOTIFY. `None` if the binding's Contact is not valid in a request.
 pub fn notice(state: &State, binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
     let spec = &binding.spec;
     let domain = &state.tenant(spec.tenant)?.domain;
@@ -31,13 +32,13 @@ pub fn notice(state: &State, binding: &Binding, sent_by: &str, product: &str, to
         .ok()
 }
 
-/// Whether an extension has any message.
+/// Whether the extension has any voicemail.
 pub fn is_needed(state: &State, tenant: TenantId, extension: &str) -> bool {
     let own = Reference { kind: Kind::Extension, key: extension.to_owned() };
     state.referring_to(tenant, &own).any(|by| by.kind == Kind::Message)
 }
 
-/// Whose messages are others now.
+/// The extensions whose voicemail messages have changed.
 pub fn changed(before: &Rows<VoiceMessage>, now: &Rows<VoiceMessage>) -> BTreeSet<(TenantId, String)> {
     let whose = |((tenant, _), message): (&(TenantId, String), &std::sync::Arc<VoiceMessage>)| {
         (*tenant, message.extension.clone())

@@ -1,7 +1,8 @@
-//! The OPTIONS by which a phone is asked whether it is still there (RFC 3261 section 11).
+//! NAT keep-alive: the OPTIONS ping (RFC 3261 section 11) that keeps a phone's NAT mapping open and checks that the
+//! phone is reachable, like Asterisk's `qualify`.
 //!
-//! It has no transaction: it is sent once and forgotten by the transport, [`crate::registrar::registration`] asks again, and any answer
-//! will do. Its branch is our mark, a dash-less word that no leg has, and the token of the asking.
+//! A ping has no transaction and is sent once. [`crate::registrar::registration`] schedules pings and retries, and any
+//! response counts. The branch consists of a prefix and the ping's token; unlike a leg's branch, it has no dash.
 
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
@@ -12,11 +13,11 @@ use tandem_state::Binding;
 
 use crate::endpoint::transport::in_sip;
 
-/// What stands between the cookie and the token.
+/// Comes between the magic cookie and the token.
 const MARK: &str = "q";
 
-/// The question to the phone of a binding; `None` when its contact can't be put into a message. The token is random and
-/// secret: whoever knows it has heard the question.
+/// Builds the ping. `None` if the binding's Contact is not valid in a request. The token must be random and secret, so
+/// that only the ping's recipient can respond.
 pub fn question(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
     request(Method::Options, binding, sent_by, MARK, token)
         .header(Header::Accept, "application/sdp")
@@ -25,7 +26,7 @@ pub fn question(binding: &Binding, sent_by: &str, product: &str, token: u64) -> 
         .ok()
 }
 
-/// Begins a request to the phone of a binding that has no transaction and no dialog. `mark` and `token` make its branch.
+/// Starts a stateless out-of-dialog request to a binding. `mark` and `token` form its branch.
 pub(crate) fn request(
     method: Method,
     binding: &Binding,
@@ -42,7 +43,7 @@ pub(crate) fn request(
     request.max_forwards(70).dialog_headers(&from, &to, &format!("{token:016x}@{sent_by}"), 1)
 }
 
-/// The token of the question that this answers.
+/// The token of the ping that this response belongs to.
 pub fn token_of(answer: &Message) -> Option<u64> {
     let token = answer.via_top().branch?.strip_prefix(MAGIC_COOKIE)?.strip_prefix(MARK)?;
     u64::from_str_radix(token, 16).ok().filter(|_| token.len() == 16)

@@ -1,4 +1,4 @@
-//! What a REGISTER asks for by option tags: Path (RFC 3327) and outbound (RFC 5626).
+//! The REGISTER extensions Path (RFC 3327) and SIP Outbound (RFC 5626).
 
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
@@ -11,12 +11,13 @@ use super::{Plan, refused};
 /// The option tags that a REGISTER may require.
 const SUPPORTED: [&str; 2] = ["path", "outbound"];
 
-/// What a phone on a connection is told (`Flow-Timer`, RFC 5626 section 4.4): it is to be heard of this often, in seconds.
-/// Well below the time after which the transport closes a silent connection.
+/// The `Flow-Timer` for a phone on a connection (RFC 5626 section 4.4): its keep-alive interval in seconds. Well below
+/// the transport's idle timeout.
 const FLOW_TIMER_S: &str = "120";
 
-/// Refuses what is required and not known here, a Path that the phone knows nothing of (RFC 3327 section 5.3: an address of
-/// record must not be led through a proxy behind its phone's back), and flows that could not be told apart or reached.
+/// Rejects unsupported required extensions, a Path that the phone does not support (RFC 3327 section 5.3: an address of
+/// record must not be routed through a proxy without the phone's knowledge), and flows that are ambiguous or could not
+/// be reached.
 pub(super) fn refusal(request: &Message, contacts: &[NameAddr<'_>]) -> Option<Plan> {
     let unknown: Vec<&str> = request.values(Header::Require).filter(|tag| !is_supported(tag)).collect();
     if !unknown.is_empty() {
@@ -42,15 +43,15 @@ fn knows(request: &Message, tag: &str) -> bool {
     request.has_token(Header::Supported, tag) || request.has_token(Header::Require, tag)
 }
 
-/// The first hop holds the flow: that is this node, or a proxy that says so by `ob` in its Path.
+/// Whether the first hop maintains the flow: it is this node, or a proxy with `ob` in its Path.
 fn keeps_flows(request: &Message) -> bool {
     let first_hop = request.routes(Header::Path).last();
     let says_so = first_hop.and_then(|hop| Uri::parse(hop.uri).ok()?.param("ob"));
     request.via_count() == 1 || says_so.is_some()
 }
 
-/// Instance and reg-id of a contact that is one of several flows; `None` for any other. A reg-id from a phone that does not
-/// know outbound means nothing.
+/// The instance and reg-id of an RFC 5626 contact; `None` for any other. A reg-id is ignored unless the phone supports
+/// `outbound`.
 pub(super) fn flow_of<'a>(request: &Message, contact: &NameAddr<'a>) -> Option<(&'a str, u32)> {
     let reg_id = contact.param("reg-id")?.parse().ok().filter(|id| *id > 0)?;
     let instance = instance_of(contact)?;
@@ -65,8 +66,8 @@ pub(super) fn instance_of<'a>(contact: &NameAddr<'a>) -> Option<&'a str> {
         .filter(|urn| !urn.is_empty())
 }
 
-/// What a 200 says besides its contacts: the path that was taken (RFC 3327 section 5.3), what is known here, and that flows
-/// are kept (RFC 5626 section 6).
+/// Extra headers of the 200: the Path (RFC 3327 section 5.3), the supported extensions, and the confirmation of SIP
+/// Outbound (RFC 5626 section 6).
 pub fn accepted_with<'a>(request: &'a Message, flow: &Flow) -> Vec<(Header<'static>, &'a str)> {
     let mut headers = vec![(Header::Supported, "path, outbound")];
     headers.extend(request.headers(Header::Path).map(|path| (Header::Path, path)));

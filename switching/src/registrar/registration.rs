@@ -1,9 +1,9 @@
-//! One binding on the node that holds its flow: its exact expiry, whether its phone answers, and its end.
+//! The state machine of one binding on its flow node: exact expiry, NAT keep-alive timing, reachability and removal.
 //!
-//! The log holds a coarse expiry only; this machine is what makes a phone that went away disappear in time. A phone that
-//! is reached by datagrams is asked now and then (OPTIONS, RFC 3261 section 11) whether it is still there, as nobody tells
-//! when it is not; a REGISTER says the same. One that does not answer is shown as unreachable and kept to its granted
-//! expiry: it may be the network, and the phone believes that it is registered.
+//! The replicated state holds only a coarse expiry, so this machine is what removes a binding on time. Phones on UDP
+//! and browsers get periodic OPTIONS pings (RFC 3261 section 11), because nothing else reveals that they are gone; a
+//! REGISTER counts as a response. A phone that does not respond is listed as unreachable but stays bound until its
+//! granted expiry: the network may be at fault, and the phone believes that it is registered.
 
 use std::sync::Arc;
 
@@ -15,21 +15,20 @@ use crate::endpoint::nat::address_of;
 use crate::machine::{Machine, Now};
 use crate::refusal;
 
-/// How a phone is reached.
+/// How a phone is connected, which determines how it is pinged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// Its connection says whether it is there.
+    /// TCP or TLS. The connection shows whether the phone is there, so it is not pinged.
     Connection,
-    /// The same of a browser, but a page that is there may be frozen.
+    /// WebSocket. The page may be frozen while its connection stays open.
     Page,
-    /// Datagrams go to where its Contact says.
+    /// UDP, and the Contact is the address that Tandem sends to.
     Open,
-    /// They go elsewhere: there is a translator on the way, and many forget it after 30 s of silence.
+    /// UDP behind NAT. Many NAT devices drop a mapping after 30 s of silence.
     Translated,
 }
 
 impl Reach {
-    /// How the phone of a binding is reached.
     pub fn of(Binding { spec, .. }: &Binding) -> Reach {
         match spec.flow.is_connection() {
             true if matches!(spec.flow.transport, Transport::Ws | Transport::Wss) => Reach::Page,
@@ -39,7 +38,7 @@ impl Reach {
         }
     }
 
-    /// A phone is asked so long after it was last heard, and up to so much later by chance.
+    /// The delay from the last contact to the next ping, and the maximum random jitter added to it.
     fn ask_ms(self) -> (u64, u64) {
         match self {
             Reach::Page => (2_500, 1_000),
@@ -48,18 +47,19 @@ impl Reach {
         }
     }
 
-    /// How long an answer is waited for, and how often a phone that was there is asked before it counts as unreachable. One that was not is
-    /// asked once each time.
+    /// The response timeout, and the number of pings before a reachable phone counts as unreachable. An unreachable
+    /// phone gets one ping per round.
     fn patience(self) -> (u64, u8) {
         match self {
-            // Nothing is lost on a connection.
+            // A connection loses no messages.
             Reach::Page => (1_300, 1),
             Reach::Translated | Reach::Open | Reach::Connection => (2_000, 3),
         }
     }
 
-    /// What was taken up from the log is asked for the first time within this, so that a node that starts does not ask all at once. Who
-    /// was asked by another node may be near the end of what its translator remembers.
+    /// A binding loaded from the replicated state gets its first ping at a random time within this window, so that a
+    /// starting node does not ping all phones at once. The window is short behind NAT, where the mapping that another
+    /// node kept open may be about to expire.
     fn taken_up_ms(self) -> u64 {
         match self {
             Reach::Page => 2_500,
@@ -69,70 +69,60 @@ impl Reach {
     }
 }
 
-/// Wait before an unbind with an unknown outcome is proposed again.
+/// The delay before an unbind with an unknown outcome is proposed again.
 const RETRY_MS: u64 = 1_000;
 
-/// Which binding.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BindingId {
-    /// Whose.
     pub tenant: TenantId,
-    /// The extension.
+    /// The extension number.
     pub number: String,
-    /// Which of its bindings.
     pub key: BindingKey,
 }
 
 impl BindingId {
-    /// That of a binding.
     pub fn of(Binding { spec, .. }: &Binding) -> BindingId {
         BindingId { tenant: spec.tenant, number: spec.number.clone(), key: spec.key.clone() }
     }
 }
 
-/// What can happen to a binding.
 #[derive(Debug, Clone)]
 pub enum Input {
-    /// The phone refreshed it (RFC 3261 section 10.3); nothing changed but its time.
+    /// The phone refreshed the binding (RFC 3261 section 10.3), and only its expiry changed.
     Refreshed {
-        /// For how long.
         expires_s: u32,
     },
-    /// The log holds it under a new revision.
+    /// The binding was committed with a new revision.
     Bound {
-        /// That one.
         revision: Revision,
-        /// For how long, where this node granted it.
+        /// The granted expiry, if this node granted it.
         expires_s: Option<u32>,
-        /// On the steady clock, the end that the log has: what holds until the phone refreshes.
+        /// The replicated expiry on the steady clock. Without `expires_s`, it applies until the phone refreshes.
         coarse_ms: u64,
-        /// By which kind of way its phone is reached.
         reach: Reach,
     },
-    /// The phone answered an OPTIONS, in whatever words.
+    /// The phone responded to a ping, with any status.
     Heard,
-    /// The OPTIONS was not sent: too much else is.
+    /// The ping was not sent because of overload.
     NotAsked,
-    /// It left the table, or moved to another node.
+    /// The binding was removed, or moved to another node.
     Gone,
-    /// Its connection closed.
     ConnectionClosed,
-    /// What became of the proposed unbind; `None` when that is not known.
+    /// The outcome of the proposed unbind; `None` if unknown.
     Proposed(Option<Result<Reply, Refusal>>),
 }
 
-/// What a binding asks for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
-    /// Put this to the log, and answer with [`Input::Proposed`].
+    /// Propose this command, and report the outcome with [`Input::Proposed`].
     Propose(Box<Command>),
-    /// Send the phone an OPTIONS, and say [`Input::Heard`] when it answers.
+    /// Send an OPTIONS ping, and report a response with [`Input::PingAnswered`].
     Ask,
-    /// It did not answer. For whoever counts; [`Registration::is_unreachable`] says it from now on.
+    /// The phone did not respond. This output is for metrics; [`Registration::is_unreachable`] has the status.
     Unanswered,
 }
 
-/// The machine of one binding.
+/// The state machine of one binding.
 #[derive(Debug, Clone)]
 pub struct Registration {
     id: Arc<BindingId>,
@@ -147,10 +137,10 @@ pub struct Registration {
     output: Option<Output>,
 }
 
-/// What is going on between the phone and us, besides its REGISTERs.
+/// The state of the OPTIONS pings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Asking {
-    /// Its connection says whether it is there.
+    /// The phone is on a connection and needs no pings.
     Never,
     Next {
         at_ms: u64,
@@ -169,7 +159,8 @@ enum Phase {
 }
 
 impl Registration {
-    /// A binding as the log holds it, which lasts until `expires_ms` on the steady clock. `chance` is any random number.
+    /// Creates the machine for a replicated binding that expires at `expires_ms` on the steady clock. `seed` is any
+    /// random number.
     pub fn new(
         id: Arc<BindingId>,
         node_epoch: NodeEpoch,
@@ -192,25 +183,24 @@ impl Registration {
         }
     }
 
-    /// What the machine of a binding is told when the log has it: also how long that holds, on the steady clock. `granted_s`
-    /// is known where this node granted it.
+    /// The coarse expiry on the steady clock, and the input for a committed binding. `granted_s` is set if this node
+    /// granted the expiry.
     pub fn bound(now: Now, binding: &Binding, granted_s: Option<u32>) -> (u64, Input) {
         let coarse_ms = now.steady_ms.saturating_add(binding.spec.expires.since_ms(now.cluster));
         let (revision, expires_s, reach) = (binding.revision, granted_s, Reach::of(binding));
         (coarse_ms, Input::Bound { revision, expires_s, coarse_ms, reach })
     }
 
-    /// Which binding this is.
     pub fn id(&self) -> &Arc<BindingId> {
         &self.id
     }
 
-    /// Its phone did not answer when it was last asked.
+    /// Whether the phone missed its last round of pings.
     pub fn is_unreachable(&self) -> bool {
         self.unreachable
     }
 
-    /// Its exact end on the steady clock.
+    /// The exact expiry on the steady clock.
     pub fn expires_ms(&self) -> u64 {
         self.expires_ms
     }
@@ -231,12 +221,12 @@ impl Registration {
     fn proposed(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         let Phase::Unbinding { reason, .. } = self.phase else { return };
         match outcome {
-            // Refused because the phone moved on: the feed says where to, and if it is here, `Bound` follows.
+            // On a refusal, the binding has changed in the meantime. If it is still on this node, `Bound` follows.
             Some(Ok(_) | Err(Refusal::NoBinding | Refusal::StaleRevision { .. })) => {
                 self.phase = Phase::Gone;
             }
             Some(Err(_)) | None => {
-                // Where this node's lease had ended, the binding is unbound under the next one.
+                // If this node's lease had ended, unbind under the next epoch.
                 let next = outcome.and_then(Result::err).as_ref().and_then(refusal::next_epoch);
                 self.node_epoch = next.unwrap_or(self.node_epoch);
                 self.phase = Phase::Unbinding { reason, retry_ms: Some(now.steady_ms + RETRY_MS) };
@@ -244,7 +234,7 @@ impl Registration {
         }
     }
 
-    /// A phone that came back while it was being unbound is bound again.
+    /// Handles a committed binding. A phone that registers during an unbind is bound again.
     fn is_bound(&mut self, now: Now, revision: Revision, expires_s: Option<u32>, coarse_ms: u64) {
         self.revision = self.revision.max(revision);
         match expires_s {
@@ -260,7 +250,6 @@ impl Registration {
         self.heard(now);
     }
 
-    /// The way to the phone is this from now on.
     fn reached_by(&mut self, now: Now, reach: Reach) {
         self.reach = reach;
         match self.asking {
@@ -304,7 +293,7 @@ impl Registration {
         }
     }
 
-    /// The next number of a row that begins by chance (Knuth's multiplier); the upper half is what is random in it.
+    /// A linear congruential generator with Knuth's multiplier. Only the upper bits are random enough to use.
     fn chance(&mut self) -> u64 {
         self.chance =
             self.chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);

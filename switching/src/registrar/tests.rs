@@ -17,7 +17,7 @@ fn planned_over(state: &State, at: u64, request: &Message, connection: u64) -> P
     plan(state, now(at), &Bounds::default(), &source, request)
 }
 
-/// Plans and carries out; names what was done.
+/// Plans and applies a REGISTER. Returns the kinds of its changes.
 fn done(state: &mut State, at: u64, request: &Message) -> Vec<&'static str> {
     let Plan::Changes(changes) = planned(state, at, request) else { panic!("refused") };
     changes.into_iter().map(|change| carry_out(state, at, change)).collect()
@@ -45,7 +45,7 @@ fn refusal(status: u16) -> Plan {
     Plan::Refused { status, min_expires_s: None }
 }
 
-/// A phone that can hold several flows.
+/// The header of a phone that supports SIP Outbound.
 const OUTBOUND: &str = "Supported: path, outbound";
 const A: &str = "Contact: <sip:101@192.0.2.1:5062>";
 const B: &str = "Contact: <sip:101@192.0.2.2>";
@@ -55,7 +55,7 @@ fn several_contacts_are_several_bindings_of_one_address() {
     let mut state = state();
     assert_eq!(done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, B])), ["bind", "bind"]);
     assert_eq!(keys(&state).len(), 2);
-    assert_eq!(state.bindings_of(TenantId(2), "101").count(), 0, "another tenant's 101 has nothing");
+    assert_eq!(state.bindings_of(TenantId(2), "101").count(), 0, "the other tenant's 101 has no bindings");
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn a_refresh_that_changes_nothing_costs_no_log_entry_until_the_log_has_little_le
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, "Expires: 60"]));
     let again = |cseq| register("101", "acme.example", cseq, &[A, "Expires: 60"]);
     assert_eq!(done(&mut state, 50_000, &again(2)), ["refresh"]);
-    // Eight times 60 s were put into the log at 2 s; below two times 60 s it is put anew.
+    // The coarse expiry was set to 8 x 60 s at 2 s. It is renewed when less than 2 x 60 s remain.
     assert_eq!(done(&mut state, 361_000, &again(3)), ["refresh"]);
     assert_eq!(done(&mut state, 363_000, &again(4)), ["bind"]);
 }
@@ -113,7 +113,7 @@ fn a_reg_id_of_a_phone_that_does_not_know_outbound_means_nothing() {
     done(&mut state, 2_000, &register("101", "acme.example", 2, &[alone, OUTBOUND]));
     assert!(
         keys(&state).contains(&BindingKey::Contact("sip:102@192.0.2.9".into())),
-        "nor without an instance"
+        "reg-id without an instance is ignored too"
     );
 }
 
@@ -123,7 +123,7 @@ fn what_is_required_and_not_known_is_named() {
     let asked = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
     let unsupported = |tags: &str| Plan::Unsupported { tags: tags.into() };
     assert_eq!(asked(&[A, "Require: path, gruu, Outbound, x"]), unsupported("gruu, x"));
-    assert_eq!(asked(&[A, "Path: <sip:edge;lr>"]), unsupported("path"), "its phone knows nothing of it");
+    assert_eq!(asked(&[A, "Path: <sip:edge;lr>"]), unsupported("path"), "the phone does not support Path");
     assert!(matches!(asked(&[A, "Path: <sip:edge;lr>", "Supported: path"]), Plan::Changes(_)));
     assert!(matches!(asked(&[A, "Path: <sip:edge;lr>", "Require: path"]), Plan::Changes(_)));
 }
@@ -155,7 +155,7 @@ fn an_answer_says_which_path_was_taken_and_that_flows_are_kept() {
         (Header::Other("Flow-Timer"), "120"),
     ];
     assert_eq!(accepted_with(&outbound, &flow(1)), expected);
-    assert_eq!(accepted_with(&outbound, &flow(0)), expected[..3], "datagrams are kept alive by STUN");
+    assert_eq!(accepted_with(&outbound, &flow(0)), expected[..3], "UDP flows use STUN keep-alives");
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn a_contact_that_is_no_address_is_400_and_too_many_are_403() {
     ));
 }
 
-/// Eleven starts of a phone that forgets, each at another port; the second half of what it left does not answer.
+/// A phone reboots eleven times and registers from a new port each time.
 #[test]
 fn what_does_not_answer_makes_room_and_then_what_was_not_heard_for_longest() {
     let mut state = state();
@@ -250,7 +250,7 @@ fn what_does_not_answer_makes_room_and_then_what_was_not_heard_for_longest() {
     }
     let crowd_of = |headers: &[&str]| {
         let request = register("101", "acme.example", 2, headers);
-        let Plan::Changes(changes) = planned(&state, 3_000, &request) else { panic!("it is taken") };
+        let Plan::Changes(changes) = planned(&state, 3_000, &request) else { panic!("the REGISTER was refused") };
         crowd(&state, &Bounds::default(), &user(1, "101"), &changes)
     };
     let found = crowd_of(&[&contact(11)]).unwrap();
@@ -270,10 +270,10 @@ fn what_does_not_answer_makes_room_and_then_what_was_not_heard_for_longest() {
         other => panic!("{other:?}"),
     };
     assert!(leaves(&told(|port| port < 4)).contains(":5003"));
-    assert!(leaves(&told(|_| false)).contains(":5010"), "all answer: the one that ends first");
-    assert!(leaves(&[]).contains(":5001"), "nobody knows: the oldest");
+    assert!(leaves(&told(|_| false)).contains(":5010"), "all reachable: the first to expire");
+    assert!(leaves(&[]).contains(":5001"), "no status known: the oldest");
     let swap = [format!("{};expires=0", contact(4)), contact(11)];
-    assert_eq!(crowd_of(&[&swap[0], &swap[1]]), None, "one goes and one comes");
+    assert_eq!(crowd_of(&[&swap[0], &swap[1]]), None, "one is removed and one added");
 }
 
 #[test]
@@ -317,11 +317,11 @@ fn what_needs_the_log_is_known_before_the_proof() {
         needs_log(state, now(at), &Bounds::default(), &flow(0), NodeEpoch(1), &request)
     };
     assert!(asks(&state, 2_000, "101", 1, &[A]), "a new binding");
-    assert!(!asks(&state, 2_000, "101", 1, &[]), "a question");
-    assert!(!asks(&state, 2_000, "999", 1, &[A]), "nobody, who is refused by the proof");
+    assert!(!asks(&state, 2_000, "101", 1, &[]), "a query");
+    assert!(!asks(&state, 2_000, "999", 1, &[A]), "an unknown user, who fails authentication");
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A]));
     assert!(!asks(&state, 3_000, "101", 2, &[A]), "a refresh");
     assert!(!asks(&state, 3_000, "101", 1, &[A]), "out of order, which is refused");
     assert!(asks(&state, 3_000, "101", 2, &[B]), "another contact");
-    assert!(asks(&state, 3_000, "101", 2, &[A, "Expires: 0"]), "an end");
+    assert!(asks(&state, 3_000, "101", 2, &[A, "Expires: 0"]), "an unregistration");
 }

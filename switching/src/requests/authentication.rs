@@ -1,4 +1,5 @@
-//! Who asks: from a request to a user of a tenant, or to what is answered instead.
+//! SIP digest authentication: maps a request to a tenant's user, or to a challenge or rejection. Also holds the
+//! calls-per-second (CPS) limiter.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -14,66 +15,63 @@ use tandem_state::{NodeId, Party, RefusedFor, State, TenantId};
 use crate::endpoint::quirks;
 use crate::machine::Now;
 
-/// How long a nonce is good for.
+/// The lifetime of a nonce.
 pub const NONCE_MS: u64 = 5 * 60_000;
 
-/// A user who has proved who they are.
+/// An authenticated user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct User {
-    /// Whose user.
     pub tenant: TenantId,
     /// The tenant's SIP domain.
     pub domain: String,
-    /// The extension with its name.
+    /// The extension's number and name.
     pub party: Party,
 }
 
-/// What comes of a request's credentials.
+/// The result of checking a request's credentials.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Admission {
-    /// Known and proved.
     Admitted(User),
-    /// Asked to prove itself (401).
+    /// Respond with 401.
     Challenged {
-        /// For this realm.
         realm: String,
-        /// Its proof was right but its nonce too old, or used before with this count.
+        /// The nonce was not acceptable: too old, not ours, or already used with this count.
         stale: bool,
     },
-    /// Turned away; the phone never hears which part was wrong.
+    /// Reject the request. The phone never learns which part was wrong.
     Refused {
-        /// 403 mostly.
+        /// Usually 403.
         status: u16,
-        /// Label in `tandem_auth_failures_total{reason}`.
+        /// The value of `reason` in `tandem_auth_failures_total`.
         reason: &'static str,
-        /// What its support is told.
+        /// The reason that administrators see.
         why: Option<RefusedFor>,
     },
 }
 
-/// What a node needs to judge nonces.
+/// The state for validating nonces.
 #[derive(Debug)]
 pub struct Nonces<'a> {
-    /// Any node's nonces are checked with it.
+    /// Verifies the nonces of every node.
     pub key: &'a NonceKey,
-    /// Those that were answered at this node.
+    /// The nonces that were used at this node.
     pub used: &'a mut UsedNonces,
-    /// This node: whether a nonce of another one was used there is not known here.
+    /// This node. It cannot know whether another node's nonce was already used there.
     pub node: NodeId,
 }
 
-/// Nonces whose uses are known at a time: a few times the phones that register at one node within [`NONCE_MS`].
+/// The capacity for used nonces: several times the number of phones that register at one node within [`NONCE_MS`].
 pub const USED_NONCES_MAX: usize = 400_000;
 
-/// The salt of a nonce that a node makes: it tells whose it is, and the rest is chance.
+/// A nonce's salt: the issuing node's ID, followed by random bits.
 pub fn salt(node: NodeId, chance: u64) -> u64 {
     (node.0 << NODE_BITS) | (chance >> (64 - NODE_BITS))
 }
 
-/// Of a salt, so many bits are chance.
+/// The number of random bits in a salt.
 const NODE_BITS: u32 = 48;
 
-/// Checks the digest credentials of a REGISTER or INVITE that came from this host.
+/// Checks the digest credentials of a request from the host `from`.
 pub fn authenticate(
     state: &State,
     nonces: Nonces<'_>,
@@ -115,7 +113,7 @@ fn refused(status: u16, reason: &'static str, why: Option<RefusedFor>) -> Admiss
     Admission::Refused { status, reason, why }
 }
 
-/// For whom a request speaks, by its own word and without a proof.
+/// The tenant and extension that a request claims, without authentication.
 pub fn claimed(state: &State, request: &Message) -> Option<(TenantId, String)> {
     let credentials = credentials(request);
     let (tenant, _) = tenant_of(state, request, credentials.as_ref())?;
@@ -125,15 +123,15 @@ pub fn claimed(state: &State, request: &Message) -> Option<(TenantId, String)> {
     Some((tenant, user.map(number).or_else(by_record)?))
 }
 
-/// The address of record for which a request speaks, as people write it.
+/// The request's address of record for display: in lower case, without the scheme.
 pub fn spoken_for(request: &Message) -> String {
     let record = record_of(request);
     record.split_once(':').map_or(record, |(_, rest)| rest).to_ascii_lowercase()
 }
 
 impl Nonces<'_> {
-    /// A nonce that another node made is taken only of a phone that is registered from this host, with a Contact there as now: one that
-    /// moved to this node. Who listened in on it and copies its proof is asked anew.
+    /// Accepts another node's nonce only from a phone that failed over to this node: it must be registered from this
+    /// host, with the same Contact host. An eavesdropper who replays the credentials is challenged again.
     fn is_trusted(
         &self,
         state: &State,
@@ -158,7 +156,7 @@ impl Nonces<'_> {
         })
     }
 
-    /// Takes one use of a nonce; false when it is too old or this use was taken before.
+    /// Records one use of a nonce. False if the nonce has expired or this use is a replay.
     fn take(self, now: Now, nonce: NonceState, credentials: &Credentials<'_>) -> bool {
         let (NonceState::Fresh { made_ms }, Some(nc)) = (nonce, credentials.nonce_count()) else {
             return false;
@@ -168,8 +166,8 @@ impl Nonces<'_> {
     }
 }
 
-/// Who has this name at his phone, and what may prove him: an extension by its number, a desk phone by its MAC address, or a browser by the
-/// name of its session.
+/// The extension and valid digests for a username. The username is an extension number, a desk phone's MAC address, or
+/// the name of a browser session.
 fn known_by<'a>(
     state: &'a State,
     tenant: TenantId,
@@ -190,7 +188,7 @@ fn known_by<'a>(
     (session.and_then(|session| of(&session.extension)), [session.map(|session| &session.phone), None])
 }
 
-/// For an unknown user the same work is done against digests that nobody has.
+/// Verifies the digest. An unknown user is checked against dummy digests, so that both cases take the same work.
 fn prove(credentials: &Credentials<'_>, request: &Message, secrets: [Option<&Digests>; 2]) -> bool {
     let nobody = Digests { md5: "-".repeat(32), sha256: "-".repeat(64) };
     let [first, second] = secrets;
@@ -215,12 +213,12 @@ fn credentials(request: &Message) -> Option<Credentials<'_>> {
     both.filter_map(|value| Credentials::parse(value).ok()).next()
 }
 
-/// The address of record for which a request speaks.
+/// The request's address of record: To for a REGISTER, otherwise From.
 fn record_of(request: &Message) -> &str {
     if *request.method() == Method::Register { request.to().uri } else { request.from().uri }
 }
 
-/// Whether a request is of an extension whose phones are to be offered MD5 alone.
+/// Whether the request's extension is configured for MD5-only challenges.
 pub fn wants_md5(state: &State, request: &Message) -> bool {
     let extension = || {
         let record = Uri::parse(record_of(request)).ok()?;
@@ -229,8 +227,8 @@ pub fn wants_md5(state: &State, request: &Message) -> bool {
     extension().is_some_and(|extension| extension.auth == Some(Auth::Md5))
 }
 
-/// The tenant whose domain the request names: in its address of record, in its request URI, or (for phones that are
-/// configured with a bare address) in the realm that it answers to.
+/// Finds the tenant by the domain in the address of record, the Request-URI, or (for phones configured with an IP
+/// address) the realm of the credentials.
 fn tenant_of<'a>(
     state: &'a State,
     request: &Message,
@@ -242,13 +240,14 @@ fn tenant_of<'a>(
         .or_else(|| state.tenant_by_domain(credentials?.realm))
 }
 
-/// New calls of each tenant (`limits.calls_per_second`) and of each extension in any second, judged where they arrive.
+/// Calls-per-second limits for each tenant (`limits.calls_per_second`) and extension. Each node enforces them on the
+/// calls that it receives.
 #[derive(Debug, Clone, Default)]
 pub struct CallRates {
     buckets: BTreeMap<(TenantId, Option<String>), Bucket>,
 }
 
-/// Thousandths of a call that may still be made, as of a time.
+/// A token bucket, in thousandths of a call.
 #[derive(Debug, Clone, Copy)]
 struct Bucket {
     milli: u64,
@@ -256,7 +255,7 @@ struct Bucket {
 }
 
 impl CallRates {
-    /// Takes one call of a tenant, or of an extension of his, out of its bucket; false when it has none left.
+    /// Takes one call from the bucket of a tenant or extension. False if the bucket is empty.
     pub fn take(&mut self, now_ms: u64, of: (TenantId, Option<&str>), per_second: Option<u32>) -> bool {
         let Some(per_second) = per_second.map(u64::from) else { return true };
         let full = per_second * 1_000;

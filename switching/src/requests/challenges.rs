@@ -1,7 +1,7 @@
-//! Who was challenged here and has not proved itself since.
+//! MD5 fallback: tracks the clients that this node challenged and that have not sent credentials since.
 //!
-//! Some clients read only the first of several challenges, or give up when any of them names a hash that they don't know. They
-//! come again without credentials, and are offered MD5 alone then (RFC 3261 allows no less).
+//! Some clients read only the first of several challenges, or give up if any of them names an unknown algorithm. When
+//! such a client retries without credentials, it is offered only MD5, which RFC 3261 requires it to support.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -9,28 +9,29 @@ use std::net::IpAddr;
 
 use tandem_sip::message::Message;
 
-/// Who came back later than this is offered all again: a phone may have been mended.
+/// After this time a client is offered all algorithms again, because the phone may have been fixed.
 const KEPT_MS: u64 = 10 * 60_000;
-/// When there are more, all are forgotten: a stranger who forges senders must not make each challenge dearer.
+/// The table is cleared at this size, so that spoofed senders cannot make each challenge more expensive.
 const MAX: usize = 20_000;
 
-/// See the module. What strangers write is kept as a hash, so that it takes no room.
+/// The challenged clients. Unauthenticated input is stored as hashes, to bound memory.
 #[derive(Debug, Default)]
 pub(crate) struct Challenged {
-    /// By the address of a client and the user for whom it speaks.
+    /// Keyed by the hash of the source address and the From URI.
     clients: BTreeMap<u64, Challenge>,
 }
 
 #[derive(Debug)]
 struct Challenge {
     at_ms: u64,
-    /// Call-ID and CSeq of what was challenged: a repeated datagram is no second try.
+    /// The hash of Call-ID and CSeq, so that a retransmission does not count as a second try.
     request: u64,
     gave_up: bool,
 }
 
 impl Challenged {
-    /// A request without a proof is about to be challenged: whether its sender gave up on an earlier challenge.
+    /// Records a request without credentials that is about to be challenged. Returns whether its sender gave up on an
+    /// earlier challenge.
     pub(crate) fn gave_up(&mut self, now_ms: u64, from: IpAddr, request: &Message) -> bool {
         let client = client(from, request);
         let request = hash_of((request.call_id(), request.cseq().number));
@@ -47,7 +48,7 @@ impl Challenged {
         false
     }
 
-    /// It answered with a proof, right or wrong: it can read what it was sent.
+    /// Records that the client sent credentials, right or wrong, and so understood the challenge.
     pub(crate) fn answered(&mut self, from: IpAddr, request: &Message) {
         let client = client(from, request);
         if self.clients.get(&client).is_some_and(|known| !known.gave_up) {
@@ -77,13 +78,13 @@ mod tests {
         let here = IpAddr::from([192, 0, 2, 1]);
         let nth = |cseq| register("101", "acme.example", cseq, &[]);
         assert!(!challenged.gave_up(0, here, &nth(1)));
-        assert!(!challenged.gave_up(500, here, &nth(1)), "the same again");
+        assert!(!challenged.gave_up(500, here, &nth(1)), "a retransmission");
         challenged.answered(here, &nth(2));
         assert!(!challenged.gave_up(60_000, here, &nth(3)), "a new registration");
         assert!(!challenged.gave_up(60_000, IpAddr::from([192, 0, 2, 2]), &nth(4)), "another client");
         assert!(challenged.gave_up(62_000, here, &nth(4)));
         challenged.answered(here, &nth(5));
-        assert!(challenged.gave_up(70_000, here, &nth(6)), "MD5 alone is what it can read");
+        assert!(challenged.gave_up(70_000, here, &nth(6)), "the client stays on MD5");
         assert!(!challenged.gave_up(60_000 + KEPT_MS, here, &nth(7)));
     }
     #[test]

@@ -1,10 +1,12 @@
-//! Phones that are refused: told to the log, for who has to find out why, and slowed down when they try passwords.
+//! Brute-force protection: throttles failed SIP logins, and reports them to the replicated state for troubleshooting
+//! and bans.
 //!
-//! After a few wrong passwords a host is answered once a second, and so are those who try for one account; the rest is dropped without a
-//! word. The log counts for all nodes and bans a host that goes on ([`State::is_banned`]). Two are let in whatever others do:
-//! - a phone that is registered: neither its neighbours behind the same translator nor who tries its password from elsewhere slow it;
-//! - who has not yet been wrong for this account from this host, while the host has tried few accounts: a phone that is new, beside some
-//!   with a wrong password, or while others guess from everywhere.
+//! After a few wrong passwords from one host or for one account, only one attempt per second gets a response; the rest
+//! are dropped. The replicated state counts failures across nodes and bans a host that persists ([`State::is_banned`]).
+//! Two kinds of sender are exempt, whatever others do:
+//! - A registered phone. Neither devices behind the same NAT nor attacks on its account from elsewhere slow it down.
+//! - A host that has not yet failed for this account and has tried few accounts. This admits a new phone next to
+//!   misconfigured ones, or during a distributed attack.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -14,29 +16,28 @@ use tandem_fair_slots::network;
 use tandem_state::bounds::BAN_MS;
 use tandem_state::{ClusterTime, RefusedFor, RefusedPhone, State, TenantId};
 
-/// Wrong passwords of a host, or for an account, that are answered as they come.
+/// Failures per host or account before throttling starts.
 const FREE: u32 = 5;
-/// After that one is answered in this time.
+/// While throttled, one attempt per interval gets a response.
 const PACE_MS: u64 = 1_000;
-/// Who tried nothing for so long begins anew.
+/// A failure count resets after this time without a failure.
 const KEPT_MS: u64 = 60_000;
-/// An office may have so many phones with a wrong password before its new ones are taken for guesses. Each costs who guesses an account,
-/// and they are counted as long as a ban lasts: a host that is banned gets no more.
+/// How many accounts a host may fail for before its new phones are throttled too; an office may have that many
+/// misconfigured phones. The count lasts as long as a ban, so a banned host gets no further free attempts.
 const ACCOUNTS: u32 = 50;
-/// Hosts, accounts and refused phones that are known at once; when there are more, all are forgotten.
+/// Each table is cleared when it reaches this size.
 const MAX: usize = 20_000;
-/// The log is told of a phone again after so many refusals, or this time.
+/// A phone is reported again after this many failures, or after `REPORT_INTERVAL_MS`.
 const TOLD_AGAIN: u32 = 5;
 const TOLD_AGAIN_MS: u64 = 10_000;
-/// And of so many phones in a second.
 const TOLD_PER_SECOND: u32 = 20;
 
-/// See the module. What strangers write is kept as a hash, so that it takes no room.
+/// A node's failed logins. Unauthenticated input is stored as hashes, to bound memory.
 #[derive(Debug, Default)]
 pub(crate) struct Guesses {
     paces: BTreeMap<u64, Pace>,
     refused: BTreeMap<u64, Told>,
-    /// Of the second that began then, what the log was told.
+    /// The start of the current second, and the number of reports in it.
     told: (u64, u32),
 }
 
@@ -52,7 +53,7 @@ struct Told {
     since: u32,
 }
 
-/// Who asks: from where, in which dialog, and the account for which he speaks, if there is one.
+/// The source address, Call-ID and claimed account of a request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Asker<'a> {
     pub(crate) from: SocketAddr,
@@ -60,12 +61,12 @@ pub(crate) struct Asker<'a> {
     pub(crate) account: Option<(TenantId, &'a str)>,
 }
 
-/// How an account knows who speaks for it.
+/// How the sender relates to the account's bindings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Acquaintance {
-    /// A phone that is registered, by its socket or by what only it knows: the Call-ID of its registration.
+    /// A registered phone, recognised by its source port or by the Call-ID of its registration, which only it knows.
     Phone,
-    /// Somebody at the same address.
+    /// Another device at the IP address of a registered phone.
     Neighbour,
     Stranger,
 }
@@ -85,19 +86,19 @@ impl Asker<'_> {
         hash_of(network(self.from.ip()))
     }
 
-    /// What he does at this account, from this host.
+    /// The key for this host and account together.
     fn here(&self) -> u64 {
         hash_of((self.host(), self.account))
     }
 
-    /// The accounts that were tried from this host.
+    /// The key for the number of accounts that this host has tried.
     fn accounts(&self) -> u64 {
         hash_of((self.host(), "accounts"))
     }
 }
 
 impl Guesses {
-    /// Whether this one is not answered now.
+    /// Whether to drop the request without a response.
     pub(crate) fn is_dropped(
         &self,
         state: &State,
@@ -124,7 +125,7 @@ impl Guesses {
         pace.is_some_and(|pace| pace.wrong >= FREE && now_ms.saturating_sub(pace.last_ms) < PACE_MS)
     }
 
-    /// Whether this host was not yet wrong for this account, and not for many others.
+    /// Whether this host has not yet failed for this account, nor for many others.
     fn is_new(&self, now_ms: u64, asker: Asker<'_>) -> bool {
         self.wrongs(now_ms, asker.here(), KEPT_MS) == 0
             && self.wrongs(now_ms, asker.accounts(), BAN_MS) < ACCOUNTS
@@ -135,7 +136,7 @@ impl Guesses {
         pace.map_or(0, |pace| pace.wrong)
     }
 
-    /// A password was wrong.
+    /// Records a wrong password.
     pub(crate) fn wrong(&mut self, now_ms: u64, asker: Asker<'_>) {
         if self.paces.len() >= MAX {
             self.paces.clear();
@@ -150,7 +151,7 @@ impl Guesses {
         }
     }
 
-    /// A phone is refused: what the log is to be told, if it is time.
+    /// Records a rejected phone. Returns a report to propose, if one is due.
     pub(crate) fn refused(
         &mut self,
         now_ms: u64,
@@ -212,14 +213,14 @@ mod tests {
         }
         assert!((10..=u64::from(FREE) + 10).contains(&answered), "{answered} in ten seconds");
         let is_dropped = |guesses: &Guesses, asker| is_dropped(guesses, &state, last_ms + 100, asker);
-        assert!(!is_dropped(&guesses, asker(7, "102")), "a phone beside him");
-        assert!(!is_dropped(&guesses, asker(8, "101")), "the owner, from elsewhere");
-        assert!(!is_dropped(&guesses, asker(8, "102")), "somebody else");
+        assert!(!is_dropped(&guesses, asker(7, "102")), "another phone on the same host");
+        assert!(!is_dropped(&guesses, asker(8, "101")), "the account's owner on another host");
+        assert!(!is_dropped(&guesses, asker(8, "102")), "an unrelated phone");
         guesses.wrong(last_ms, asker(8, "101"));
-        assert!(is_dropped(&guesses, asker(8, "101")), "another host that guesses");
+        assert!(is_dropped(&guesses, asker(8, "101")), "a second attacking host");
         assert!(
             !guesses.is_dropped(&state, (last_ms + 100, ClusterTime(0)), asker(7, "101"), false),
-            "he asks for a challenge"
+            "a request without credentials is still challenged"
         );
     }
 
@@ -236,7 +237,7 @@ mod tests {
         }
         assert!((ACCOUNTS..ACCOUNTS + 10).contains(&answered), "{answered} in nine seconds");
         let minutes = |count: u64| count * 60_000;
-        assert!(!guesses.is_new(minutes(10), asker(7, "new")), "a ban is not over by then");
+        assert!(!guesses.is_new(minutes(10), asker(7, "new")), "the count lasts as long as a ban");
         assert!(guesses.is_new(minutes(16), asker(7, "new")));
     }
 
@@ -255,8 +256,8 @@ mod tests {
             guesses.wrong(1_000, at(9, "x"));
         }
         assert!(is_dropped(&guesses, &state, 1_000, at(9, "x")));
-        assert!(!is_dropped(&guesses, &state, 1_000, at(spec.flow.remote.port(), "x")), "its socket");
-        assert!(!is_dropped(&guesses, &state, 1_000, at(9, &spec.call_id)), "its registration");
+        assert!(!is_dropped(&guesses, &state, 1_000, at(spec.flow.remote.port(), "x")), "recognised by its port");
+        assert!(!is_dropped(&guesses, &state, 1_000, at(9, &spec.call_id)), "recognised by its Call-ID");
     }
 
     #[test]
@@ -270,6 +271,6 @@ mod tests {
         assert_eq!(refused(5_000, 1), None);
         assert_eq!(refused(10_005, 1), Some(2));
         let told = (0..1_000).filter_map(|host| refused(20_000, 100 + host)).count();
-        assert_eq!(told, TOLD_PER_SECOND as usize, "a flood of names does not fill the log");
+        assert_eq!(told, TOLD_PER_SECOND as usize, "a flood does not fill the Raft log");
     }
 }

@@ -1,4 +1,5 @@
-//! INVITE outside of a dialog: limits and route, then a call of its own.
+//! The initial INVITE: identifies the caller (extension, PBX or trunk), checks limits, routes the call and creates it.
+//! Also handles call pickup, unparking and INVITE with Replaces.
 
 use std::borrow::Cow;
 use std::net::SocketAddr;
@@ -29,40 +30,34 @@ use crate::routing::feature_codes::{self, Code};
 use crate::routing::trunks::{self, Brought, Line};
 use crate::routing::{self, Route, pbx, rating};
 
-/// A call that may begin once it has a media session.
+/// An admitted call that still needs a media session.
 #[derive(Debug, Clone)]
 pub struct NewCall {
-    /// The call.
     pub id: CallId,
-    /// Who calls.
+    /// The caller.
     pub user: User,
-    /// Whom it rings.
     pub route: Route,
-    /// The INVITE.
     pub request: Request,
-    /// The trunk that brought it.
+    /// The trunk of an inbound call.
     pub line: Option<Arc<Line>>,
-    /// The switch makes it itself.
+    /// Set when Tandem originates the call.
     pub summons: Option<Summons>,
 }
 
 impl NewCall {
-    /// How many ends its media session needs.
+    /// The number of media ends that the call's session needs.
     pub fn ends(&self) -> usize {
         (self.route.targets.len() + 1) * (1 + call::lines_beside(&self.request.message))
     }
 }
 
-/// Somebody who takes a call that is up.
+/// A request to join an existing call: pickup, unpark, call pull or Replaces.
 #[derive(Debug, Clone)]
 pub struct Joins {
-    /// Which.
     pub call: CallId,
-    /// Who.
     pub user: User,
-    /// The INVITE.
     pub request: Request,
-    /// Who talked there until now.
+    /// The leg that the user replaces.
     pub instead_of: Option<LegId>,
 }
 
@@ -70,7 +65,7 @@ fn has_no_sound(invite: &Message) -> Option<Cause> {
     (!call::is_relayable(invite)).then_some(Cause::MediaNotAcceptable)
 }
 
-/// Who sits at a phone calls by it, whoever's it is.
+/// Hot desking: a call from a phone belongs to the user who is logged in at it.
 fn seated(view: &State, user: User) -> User {
     let guest = view.user_at(user.tenant, &user.party.number);
     match view.extension(user.tenant, guest).filter(|guest| guest.number != user.party.number) {
@@ -81,7 +76,7 @@ fn seated(view: &State, user: User) -> User {
     }
 }
 
-/// What the request URI asks for.
+/// The number and host of the Request-URI.
 struct Dialled<'a> {
     number: Cow<'a, str>,
     host: &'a str,
@@ -90,7 +85,7 @@ struct Dialled<'a> {
 fn dialled(message: &Message) -> Option<Dialled<'_>> {
     let uri = Uri::parse(message.request_uri()).ok()?;
     let number = match uri.number()? {
-        // Many phones send the key by which people say that a number is whole.
+        // Many phones include the `#` with which the user ended dialling.
         Cow::Borrowed(number) => Cow::Borrowed(routing::without_hash(number)),
         Cow::Owned(number) => Cow::Owned(routing::without_hash(&number).to_owned()),
     };
@@ -143,7 +138,7 @@ impl Reception {
             return self.answer(request, Answer::of(484));
         };
         let user = match feature_codes::read(&dialled.number) {
-            // He says here who sits at this phone.
+            // The hot-desking code acts on the phone's own extension, not on its guest.
             Some(Code::Sit(_)) => user,
             _ => seated(known.view, user),
         };
@@ -173,7 +168,7 @@ impl Reception {
         }
     }
 
-    /// Somebody goes on in a call instead of who talks there now.
+    /// Replaces a leg of an existing call with this INVITE.
     fn takes_place(
         &mut self,
         known: &Known<'_>,
@@ -201,7 +196,8 @@ impl Reception {
         self.put(Output::Begin(Box::new(NewCall { id, user, route, request, line, summons: None })));
     }
 
-    /// A call to one of the numbers here, from a carrier or another tenant. Nobody proves anything: the address is the proof.
+    /// Handles an inbound call to a DID, from a carrier or another tenant. The source address authenticates it, so
+    /// there is no challenge.
     fn brought(
         &mut self,
         known: &Known<'_>,
@@ -240,7 +236,7 @@ impl Reception {
         }
     }
 
-    /// Where the call goes, or why it goes nowhere.
+    /// Checks the limits and routes a call from an extension. An error carries the callee and cause for the CDR.
     fn place(
         &mut self,
         known: &Known<'_>,
@@ -248,7 +244,7 @@ impl Reception {
         dialled: &Dialled<'_>,
         invite: &Message,
     ) -> Result<Route, (Party, Cause)> {
-        // A CDR has one spelling of a number, whatever became of its call.
+        // The CDR spells a number the same way whether or not the call is refused.
         let outside = || routing::outside(known.view, user.tenant, &dialled.number);
         let to = |cause| {
             let number = outside().unwrap_or_else(|| dialled.number.to_string());
@@ -280,12 +276,12 @@ impl Reception {
         let asks =
             known.view.extension(user.tenant, &user.party.number).filter(|own| own.asks_pin && !is_free);
         let Some(own) = asks else { return Ok(route) };
-        // Until he has typed it he talks to the switch alone.
+        // Tandem answers and collects the PIN before it dials out.
         let to = Party { number: dialled.number.to_string(), name: "PIN".to_owned() };
         Ok(Route::served(to, Place::guarded(&own.number, own.pin(), &dialled.number)))
     }
 
-    /// Why no call of a tenant can begin now, or none of this extension.
+    /// The cause, if a limit of the node, tenant or extension prevents a new call.
     fn has_no_room(&mut self, known: &Known<'_>, tenant: TenantId, caller: Option<&str>) -> Option<Cause> {
         if known.around.is_draining() {
             return Some(Cause::NodeShutdown);
@@ -299,14 +295,15 @@ impl Reception {
         }
         let is_calm = caller.is_none_or(|caller| {
             let (made, limit) = known.view.calls_made(tenant, caller);
-            // Who may have so many calls at once may begin as many in a second, and nobody fewer than a phone.
+            // An extension's calls per second equal its concurrent call limit, but are at least an ordinary phone's.
             let rate = limit.max(EXTENSION_CALLS);
             made < limit && self.rates.take(known.now.steady_ms, (tenant, Some(caller)), Some(rate))
         });
         (!is_calm || !self.is_within_limits(known, tenant)).then_some(Cause::LimitReached)
     }
 
-    /// Calls per second are judged here; calls at once are judged here and, for certain, by the log.
+    /// Checks the tenant's limits. Calls per second are checked only here; `apply` checks concurrent calls again, and
+    /// has the final say.
     fn is_within_limits(&mut self, known: &Known<'_>, tenant: TenantId) -> bool {
         let Some(config) = known.view.tenant(tenant) else { return false };
         let up = known.view.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
@@ -316,7 +313,7 @@ impl Reception {
         self.rates.take(known.now.steady_ms, (tenant, None), config.limits.calls_per_second)
     }
 
-    /// Answers, and has the log keep one CDR with the cause.
+    /// Rejects the INVITE and has one CDR written with the cause.
     fn refuse(
         &mut self,
         known: &Known<'_>,
@@ -343,7 +340,7 @@ impl Reception {
         self.put(Output::Refused(Box::new(refused)));
     }
 
-    /// Who takes a call, with his end of its media session; without one he is answered.
+    /// Builds the leg that joins a call. Without a media end, responds with 480 instead.
     pub fn join(
         &mut self,
         known: &Known<'_>,
@@ -367,8 +364,8 @@ impl Reception {
         })
     }
 
-    /// The call, with our RTP address towards the caller and towards each phone that it rings; without a media session, or by an
-    /// INVITE that makes no dialog, there is none, and the caller is answered.
+    /// Creates the call. `media` has our RTP address for the caller, followed by those for the targets. Without a media
+    /// session, or if the INVITE cannot form a dialog, rejects the INVITE and returns `None`.
     pub fn begin(&mut self, known: &Known<'_>, new: NewCall, media: &[SocketAddr]) -> Option<Call> {
         let NewCall { id, user, route, request, line, summons } = new;
         let interaction = summons.as_ref().and_then(|summons| summons.interaction);

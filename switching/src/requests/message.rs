@@ -1,4 +1,5 @@
-//! MESSAGE (RFC 3428): a text for somebody of the house. It is taken for good when the log has it, and goes to his phones from there.
+//! Receives SIP MESSAGE (RFC 3428), an instant message to an extension of the same tenant. The message is accepted once
+//! it is committed; [`crate::presence::instant_message`] then delivers it.
 
 use std::collections::VecDeque;
 
@@ -54,7 +55,7 @@ fn text_of(known: &Known<'_>, user: &User, request: &Message) -> Result<Text, u1
     })
 }
 
-/// A text on its way into the log.
+/// The task that commits an instant message.
 #[derive(Debug)]
 struct Writing {
     tenant: TenantId,
@@ -79,7 +80,7 @@ impl Errand for Writing {
                 self.outputs.push_back(Output::Propose(Box::new(Command::Configure { changes })));
             }
             (Input::Turn, None) => self.answer(Answer::of(404)),
-            // Taken, and not yet there (RFC 3428 section 7).
+            // Accepted, but not yet delivered (RFC 3428 section 7).
             (Input::Proposed(Some(Ok(_))), _) => self.answer(Answer::of(202)),
             (Input::Proposed(_), _) => self.answer(Answer::later(5)),
             (Input::CaughtUp(_) | Input::Phones(_), _) => {}

@@ -1,4 +1,5 @@
-//! REGISTER: who asks and what changes. What needs no log entry is answered at once; the rest is an errand, if there is room.
+//! Handles REGISTER. A request that needs no Raft log entry gets its response at once; any other becomes a task, if the
+//! pacer has room.
 
 use tandem_sip::header::Header;
 
@@ -11,7 +12,7 @@ use crate::registrar::{self, Change, Plan, Source};
 use crate::requests::register_pacing::Verdict;
 use crate::requests::response::Answer;
 
-/// A draining node takes no registrations; another one does.
+/// The `Retry-After` of a draining node, which leaves registrations to the other nodes.
 const DRAINING_RETRY_S: u64 = 2;
 
 impl Reception {
@@ -52,8 +53,9 @@ impl Reception {
         }
     }
 
-    /// While the log is short: when a registration that needs it may come again, said before the work of its proof. A phone
-    /// without credentials is let in to be challenged at the rate of the log, one with them when there is room.
+    /// Under overload, defers a REGISTER that needs a Raft log entry before spending work on authentication. Requests
+    /// without credentials are challenged at the commit rate; those with credentials pass if there is room. The error
+    /// is `Retry-After` in seconds.
     fn look_before_proof(&mut self, known: &Known<'_>, request: &Request) -> Result<(), u64> {
         let now_ms = known.now.steady_ms;
         if !self.intake.is_short(now_ms) {
@@ -70,7 +72,7 @@ impl Reception {
         }
     }
 
-    /// Else after how many seconds its phone may come again.
+    /// Asks the pacer and counts a deferral. The error is `Retry-After` in seconds.
     pub(super) fn counted(
         &mut self,
         ask: impl FnOnce(&mut crate::requests::register_pacing::Intake) -> Verdict,

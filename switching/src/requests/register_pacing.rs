@@ -1,26 +1,26 @@
-//! How many registrations that need the log are taken at once, and when the others come back.
+//! Overload control for registration storms: limits how many REGISTERs wait for the Raft log, and spreads the rest out
+//! with 503 and `Retry-After`.
 //!
-//! After a power cut all phones of a town register in the same second. Each new binding is a log entry, and a log that is
-//! asked for more than it can commit makes everybody wait until they ask again, which is worse. So a bounded number is in
-//! hand (on its way through the log, or next in line for that), and who comes then is given a turn: the first free one
-//! at the rate that the log was seen to commit, and somewhat later by chance, so that no second brings them all again.
+//! After a power cut, all phones of a town register in the same second. Each new binding is a log entry, and an
+//! overloaded log delays every request until it is retransmitted, which adds more load. So only a bounded number are
+//! pending (in flight or queued). Each further request gets a retry slot: the next free one at the measured commit
+//! rate, plus random jitter so that the retries do not arrive together.
 //!
-//! A turn is no promise: it costs no memory here, and who comes while there is room is taken. What costs no log entry
-//! (a refresh) is never asked about. While the log is short, phones without credentials are let in to be challenged at
-//! its rate too: else each would be asked for a proof that nobody has the time to look at.
+//! A retry slot is not a reservation: it uses no memory, and any request that finds room is admitted. Refreshes need no
+//! log entry and are never paced. Under overload, requests without credentials are also challenged only at the commit
+//! rate, because the node would have no capacity for the authenticated retries.
 
-/// Bounds of an intake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Bounds {
-    /// Registrations on their way through the log at once.
+    /// The maximum number of registrations being committed at once.
     pub in_flight_max: usize,
-    /// More wait in line for no longer than about this: below the time after which a phone asks again.
+    /// The approximate maximum wait in the queue. It should be less than a phone's retransmission interval.
     pub waiting_ms: u64,
-    /// And no more than this many, however fast the log is.
+    /// The maximum queue length, however high the commit rate is.
     pub waiting_max: usize,
-    /// The commits per second that are believed in before any were seen.
+    /// The commits per second assumed before the first measurement.
     pub first_rate: u64,
-    /// Nobody is sent away for longer, chance aside.
+    /// The longest deferral, excluding jitter.
     pub turn_max_ms: u64,
 }
 
@@ -36,33 +36,32 @@ impl Default for Bounds {
     }
 }
 
-/// The rate is measured over so long,
+/// The window over which the commit rate is measured.
 const WINDOW_MS: u64 = 1_000;
-/// or over this when half as many are through as may be in flight: commits come in groups, so a look at fewer would see
-/// all or nothing.
+/// A shorter window that suffices once half of `in_flight_max` have completed. Commits come in batches, so a smaller
+/// sample would see all or nothing.
 const WINDOW_MIN_MS: u64 = 100;
-/// So long after the last refusal the log still counts as short.
+/// Overload lasts this long after the last deferral.
 const SHORT_MS: u64 = 1_000;
-/// The lowest rate that is believed: a log that stands still is no reason to send phones away for a day.
+/// The floor for the measured rate, so that a stalled Raft log does not defer phones for a day.
 const RATE_MIN_MILLI: u64 = 10_000;
-/// Turns are spread by at least this.
+/// The minimum range of the jitter.
 const SPREAD_MIN_US: u64 = 1_000_000;
-/// And by this part of the time until the turn.
+/// The range of the jitter is the wait divided by this.
 const SPREAD_PART: u64 = 4;
 
-/// What is said to a registration that needs the log.
+/// The pacer's decision on a request that needs a Raft log entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// It has a place, until [`Intake::done`].
+    /// There is room. After [`RegisterPacer::acquire`], the request holds a slot until [`RegisterPacer::release`].
     Taken,
-    /// It is to come again.
+    /// The phone must retry later.
     Deferred {
-        /// For `Retry-After`.
         retry_after_s: u64,
     },
 }
 
-/// See the module. Times are of the steady clock.
+/// Admits or defers registrations. All times are on the steady clock.
 #[derive(Debug, Clone)]
 pub struct Intake {
     bounds: Bounds,
@@ -70,17 +69,17 @@ pub struct Intake {
     /// Commits per 1,000 seconds.
     rate_milli: u64,
     measured: bool,
-    /// Open while the log has all that it can do: only then its commits are its rate.
+    /// Open only while the Raft log is saturated, because only then do its commits show its capacity.
     window: Option<Window>,
-    /// All turns that were given lie before this, in microseconds.
+    /// The latest retry slot that was given out, in microseconds.
     booked_us: u64,
-    /// Those who were let in to be challenged and may be on their way back, in thousandths, as of a time.
+    /// Challenged requests that are expected back with credentials, in thousandths, as of `expected_at_ms`.
     expected_milli: u64,
     expected_at_ms: u64,
     short_until_ms: u64,
 }
 
-/// Commits that are being counted.
+/// A measurement of the commit rate in progress.
 #[derive(Debug, Clone, Copy)]
 struct Window {
     since_ms: u64,
@@ -88,7 +87,6 @@ struct Window {
 }
 
 impl Intake {
-    /// Nothing is in hand.
     pub fn new(bounds: Bounds) -> Self {
         Intake {
             bounds,
@@ -103,34 +101,33 @@ impl Intake {
         }
     }
 
-    /// How many are in hand.
+    /// The number of registrations in flight or queued.
     pub fn in_hand(&self) -> usize {
         self.in_hand
     }
 
-    /// How many may be on their way through the log at once.
     pub fn in_flight_max(&self) -> usize {
         self.bounds.in_flight_max
     }
 
-    /// Commits per second, as last measured while the log had all that it could do.
+    /// Commits per second, as last measured under saturation.
     pub fn rate(&self) -> u64 {
         self.rate_milli / 1_000
     }
 
-    /// Whether somebody was sent away a moment ago: then it is worth a look at a registration before its proof.
+    /// Whether a request was deferred recently. If so, it pays to pace requests before authenticating them.
     pub fn is_short(&self, now_ms: u64) -> bool {
         now_ms < self.short_until_ms
     }
 
-    /// Takes a registration, if there is room. `chance` is any random number.
+    /// Takes a slot, if there is room. `random` is any random number.
     pub fn take(&mut self, now_ms: u64, chance: u64) -> Verdict {
         let verdict = self.look(now_ms, chance);
         self.in_hand += usize::from(verdict == Verdict::Taken);
         verdict
     }
 
-    /// Whether there is room, asked before the work of a proof. Takes no place.
+    /// Checks for room before authentication, without taking a slot.
     pub fn look(&mut self, now_ms: u64, chance: u64) -> Verdict {
         if self.in_hand >= self.in_hand_max() {
             return self.defer(now_ms, chance);
@@ -138,8 +135,8 @@ impl Intake {
         Verdict::Taken
     }
 
-    /// Whether a registration without credentials may be challenged, while the log [is short](Intake::is_short). Takes no
-    /// place.
+    /// Decides whether to challenge a request without credentials during [overload](RegisterPacer::is_overloaded).
+    /// Takes no slot.
     pub fn challenge(&mut self, now_ms: u64, chance: u64) -> Verdict {
         let back = now_ms.saturating_sub(self.expected_at_ms).saturating_mul(self.rate_milli) / 1_000;
         self.expected_at_ms = now_ms;
@@ -152,7 +149,7 @@ impl Intake {
         Verdict::Taken
     }
 
-    /// One that was taken is through, whatever came of it.
+    /// Releases the slot of a finished request, whatever its outcome.
     pub fn done(&mut self, now_ms: u64) {
         let busy = self.in_hand >= self.bounds.in_flight_max;
         self.in_hand = self.in_hand.saturating_sub(1);
@@ -183,14 +180,14 @@ impl Intake {
         self.measured = true;
     }
 
-    /// In flight, and what follows them within the time that a phone waits.
+    /// The requests in flight, plus as many as can follow within `waiting_ms`.
     fn in_hand_max(&self) -> usize {
         let waiting = self.rate_milli.saturating_mul(self.bounds.waiting_ms) / 1_000_000;
         let waiting = usize::try_from(waiting).unwrap_or(usize::MAX).min(self.bounds.waiting_max);
         self.bounds.in_flight_max.saturating_add(waiting)
     }
 
-    /// The next free turn, later by chance.
+    /// Assigns the next free retry slot, plus jitter.
     fn defer(&mut self, now_ms: u64, chance: u64) -> Verdict {
         self.short_until_ms = now_ms.saturating_add(SHORT_MS);
         let now_us = now_ms.saturating_mul(1_000);
@@ -210,7 +207,7 @@ impl Intake {
 mod tests {
     use super::*;
 
-    /// Two in flight, one more in line, ten commits a second, turns up to 20 s away.
+    /// Two in flight, one queued, ten commits per second, and deferrals of up to 20 s.
     fn intake() -> Intake {
         Intake::new(Bounds {
             in_flight_max: 2,
@@ -249,19 +246,19 @@ mod tests {
     fn turns_follow_each_other_at_the_rate_of_the_log() {
         let mut intake = filled();
         let turns: Vec<Verdict> = (0..60).map(|_| intake.take(0, 0)).collect();
-        // Three in hand are 0.3 s; the n-th turn is n tenths of a second after them.
+        // The three pending requests take 0.3 s; the n-th retry slot is n tenths of a second after them.
         let expected: Vec<Verdict> =
             (1..=60).map(|nth: u64| later((300 + nth * 100).div_ceil(1_000))).collect();
         assert_eq!(turns, expected);
-        assert_eq!(intake.take(5_000, 0), later(2), "time has used up five seconds of them");
+        assert_eq!(intake.take(5_000, 0), later(2), "five seconds of retry slots have passed");
     }
 
     #[test]
     fn turns_are_spread_by_chance_over_a_second_or_a_quarter_of_the_wait() {
         let mut intake = filled();
-        assert_eq!(intake.take(0, 999_999), later(2), "0.4 s and up to one");
+        assert_eq!(intake.take(0, 999_999), later(2), "0.4 s plus up to 1 s of jitter");
         (0..100).for_each(|_| _ = intake.take(0, 0));
-        // The 102nd turn: 10.5 s, and up to 2.6 s.
+        // The 102nd retry slot: 10.5 s plus up to 2.6 s of jitter.
         let mut other = intake.clone();
         assert_eq!((intake.take(0, 0), other.take(0, 2_624_999)), (later(11), later(14)));
     }
@@ -305,7 +302,7 @@ mod tests {
             assert_eq!(intake.take(3_000 + at * 200, 0), Verdict::Taken);
             intake.done(3_000 + at * 200);
         }
-        assert_eq!(intake.rate(), busy, "five a second was all that was asked");
+        assert_eq!(intake.rate(), busy, "an unsaturated log does not change the rate");
     }
 
     #[test]
@@ -321,13 +318,13 @@ mod tests {
     #[test]
     fn phones_without_a_proof_are_challenged_at_the_rate_of_the_log() {
         let mut intake = filled();
-        assert_eq!(intake.challenge(0, 0), later(1), "who is challenged would find no room");
+        assert_eq!(intake.challenge(0, 0), later(1), "the authenticated retry would find no room");
         (0..3).for_each(|_| intake.done(100));
         let let_in =
             |intake: &mut Intake, at| (0..9).filter(|_| intake.challenge(at, 0) == Verdict::Taken).count();
         assert_eq!(let_in(&mut intake, 100), 3);
         assert_eq!(let_in(&mut intake, 199), 0);
         assert_eq!(let_in(&mut intake, 300), 2, "two more in a fifth of a second");
-        assert_eq!(intake.in_hand(), 0, "a challenge takes no place");
+        assert_eq!(intake.in_hand(), 0, "a challenge takes no slot");
     }
 }

@@ -1,5 +1,5 @@
-//! A REGISTER on its way through the log: what was planned is proposed in order, planned anew where the log had moved on, and
-//! answered with the bindings that are there.
+//! The task that commits a REGISTER. It proposes the planned changes in order, plans again if the state has changed in
+//! the meantime, and responds with the current bindings.
 
 use std::collections::VecDeque;
 
@@ -15,10 +15,11 @@ use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::requests::task::{Errand, Input, Output};
 
-/// How often a REGISTER is planned before its phone has to ask again.
+/// How often a REGISTER is planned before the phone is told to retry.
 const PLANS_MAX: u32 = 3;
 
-/// What a REGISTER grants: the machines of bindings hear of it at the same time, so they are not asked.
+/// A binding and its granted expiry in seconds. The response uses this value because the binding's machine may not have
+/// it yet.
 pub(super) type Granted = (BindingId, u32);
 
 pub(super) fn granted(changes: &[Change]) -> Vec<Granted> {
@@ -31,8 +32,8 @@ pub(super) fn granted(changes: &[Change]) -> Vec<Granted> {
     changes.iter().filter_map(granted).collect()
 }
 
-/// It finds nothing to remove: such a phone may have registered at another node a moment ago, and this one has not applied that
-/// yet. Its 200 would say that the binding is gone.
+/// Whether an unregistration found nothing to remove. The phone may have just registered at another node, in an entry
+/// that this node has not applied yet; a 200 would then wrongly say that the binding is gone.
 pub(super) fn may_be_outdated(request: &Message, changes: &[Change]) -> bool {
     changes.is_empty() && request.values(Header::Contact).next().is_some()
 }
@@ -54,7 +55,6 @@ pub(super) fn accepted(known: &Known<'_>, user: &User, request: &Request, grante
     more.fold(answer, |answer, (name, value)| answer.with(name, value))
 }
 
-/// See the module.
 #[derive(Debug)]
 pub struct Registering {
     bounds: Bounds,
@@ -63,9 +63,9 @@ pub struct Registering {
     changes: VecDeque<Change>,
     granted: Vec<Granted>,
     plans: u32,
-    /// Bindings of which so many have to go.
+    /// The eviction candidates, and how many of them must go.
     crowd: Option<(Vec<Binding>, usize)>,
-    /// What was proposed last.
+    /// The change that was proposed last.
     proposed: Option<Change>,
     is_answered: bool,
     outputs: VecDeque<Output>,
@@ -94,7 +94,7 @@ impl Registering {
         }
     }
 
-    /// With the most contacts that an extension may have, others go first.
+    /// Starts an eviction if the extension would exceed its contact limit.
     fn find_room(&mut self, known: &Known<'_>) {
         let changes = self.changes.make_contiguous();
         self.crowd = registrar::crowd(known.view, &self.bounds, &self.user, changes);
@@ -111,7 +111,8 @@ impl Registering {
         self.go_on(known);
     }
 
-    /// All changes in order; the first that fails ends it (what was done before stays: each binding stands alone).
+    /// Proposes the next change. The first failure ends the task; earlier changes stay, because bindings are
+    /// independent.
     fn go_on(&mut self, known: &Known<'_>) {
         while let Some(change) = self.changes.pop_front() {
             match &change {
@@ -149,7 +150,7 @@ impl Registering {
         self.go_on(known);
     }
 
-    /// What was planned on a view that had moved on by the time the log looked is planned again.
+    /// Plans again, because the previous plan was based on an outdated view.
     fn plan_anew(&mut self, known: &Known<'_>) {
         if self.plans >= PLANS_MAX {
             return self.fail(None);
@@ -165,7 +166,7 @@ impl Registering {
         }
     }
 
-    /// It was refused; without a refusal nobody knows what became of it.
+    /// Responds with an error. `None` means that the outcome is unknown.
     fn fail(&mut self, refusal: Option<&Refusal>) {
         let (status, retry) = match refusal {
             Some(Refusal::StaleRevision { .. } | Refusal::OutOfOrder) => (500, Some("1")),

@@ -1,41 +1,38 @@
-//! What the switch itself answers, outside of any dialog.
+//! Responses that Tandem generates outside a call's state machine.
 
 use tandem_sip::build::ResponseBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 
-/// An answer, without what every response repeats of its request.
+/// A response, without the headers that are copied from the request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// Its status.
     pub status: u16,
-    /// Headers of its own.
     pub headers: Vec<(Header<'static>, String)>,
-    /// Our tag in the dialog that it makes; left out, it makes none.
+    /// The To tag, if the response creates a dialog.
     pub tag: Option<String>,
-    /// Nothing is remembered of it, as it is cheaper to say again: a copy of the request is a new request (RFC 3261 section
-    /// 8.2.7).
+    /// Send the response statelessly (RFC 3261 section 8.2.7), because generating it again is cheaper than storing it.
+    /// A retransmission counts as a new request.
     pub is_forgotten: bool,
 }
 
 impl Answer {
-    /// Of a status alone.
     pub fn of(status: u16) -> Answer {
         Answer { status, headers: Vec::new(), tag: None, is_forgotten: false }
     }
 
-    /// 503, to come again in so many seconds.
+    /// A stateless 503 with `Retry-After`.
     pub fn later(retry_after_s: u64) -> Answer {
         Answer::of(503).with(Header::RetryAfter, retry_after_s.to_string()).forgotten()
     }
 
-    /// With one more header.
+    /// Adds a header.
     pub fn with(mut self, header: Header<'static>, value: impl Into<String>) -> Answer {
         self.headers.push((header, value.into()));
         self
     }
 
-    /// With one more header, if there is a value for it.
+    /// Adds a header if it has a value.
     pub fn maybe(self, header: Header<'static>, value: Option<impl Into<String>>) -> Answer {
         match value {
             Some(value) => self.with(header, value),
@@ -43,19 +40,18 @@ impl Answer {
         }
     }
 
-    /// With our tag in the dialog that it makes.
+    /// Sets the To tag of the dialog that the response creates.
     pub fn tagged(mut self, tag: String) -> Answer {
         self.tag = Some(tag);
         self
     }
 
-    /// Nothing is remembered of it.
     pub fn forgotten(mut self) -> Answer {
         self.is_forgotten = true;
         self
     }
 
-    /// The whole response; `None` if the request's values would not build one.
+    /// Builds the message. `None` if the request's headers do not give a valid response.
     pub(crate) fn response(&self, request: &Message, tag: &str, product: &str) -> Option<Message> {
         let response = ResponseBuilder::to(request, self.status, tag);
         let headers = self.headers.iter();

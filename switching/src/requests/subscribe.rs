@@ -1,4 +1,5 @@
-//! SUBSCRIBE (RFC 6665): a phone is to show what somebody does. The log keeps that.
+//! Handles SUBSCRIBE (RFC 6665) for BLF, presence and MWI. Subscriptions are stored in the replicated state;
+//! [`crate::presence::blf`] builds their NOTIFYs.
 
 use std::collections::VecDeque;
 
@@ -17,16 +18,16 @@ use crate::requests::response::Answer;
 use crate::requests::task::{Errand, Input, Output};
 use crate::routing;
 
-/// So long one lasts, in seconds, if the phone does not say.
+/// The default duration in seconds, for a request without `Expires`.
 const EXPIRES: u32 = 3_600;
 const EXPIRES_MIN: u32 = 60;
 const EXPIRES_MAX: u32 = 86_400;
 
-/// What can be watched, as `Event` names it.
+/// The supported event packages.
 const PACKAGES: [(&str, Package); 3] =
     [("dialog", Package::Dialog), ("message-summary", Package::Messages), ("presence", Package::Presence)];
 
-/// What a SUBSCRIBE comes to.
+/// The subscription that a SUBSCRIBE creates, refreshes or ends.
 #[derive(Debug)]
 struct Planned {
     watch: Watch,
@@ -75,7 +76,7 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
     let has_lamp =
         |code: &String| settings::is_lit(known.view, user.tenant, &user.party.number, code).is_some();
     let code = meant.clone().filter(|code| package == Package::Dialog && has_lamp(code)).unwrap_or_default();
-    // Messages and settings are nobody else's business.
+    // An extension can subscribe only to its own MWI and feature codes.
     let of = if package == Package::Messages || !code.is_empty() {
         Some(user.party.number.clone())
     } else {
@@ -84,7 +85,7 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
     let of =
         of.filter(|of| known.view.extension(user.tenant, of).is_some()).ok_or_else(|| Answer::of(404))?;
     let watch = Watch {
-        // No leg has such a tag.
+        // The prefix distinguishes this tag from a leg's.
         id: format!("w{}", known.draw_leg()),
         by: user.party.number.clone(),
         of,
@@ -100,7 +101,7 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
     Ok(Planned { watch, expires_s })
 }
 
-/// A subscription on its way into the log.
+/// The task that commits a subscription.
 #[derive(Debug)]
 struct Subscribing {
     tenant: TenantId,
@@ -137,7 +138,7 @@ impl Errand for Subscribing {
         let Planned { watch, expires_s } = &self.planned;
         match input {
             Input::Turn => self.propose(known),
-            // What is to be removed may be gone already, or have never been.
+            // An unsubscribe also succeeds if the subscription is already gone or never existed.
             Input::Proposed(Some(outcome)) if outcome.is_ok() || *expires_s == 0 => {
                 let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
                 let contact = format!("<sip:{}@{}>", watch.of, routing::sent_by(known.view, &flow));
@@ -192,7 +193,7 @@ mod tests {
         assert_eq!(
             (own.watch.of.as_str(), own.expires_s),
             ("101", 3_600),
-            "messages of others are not shown"
+            "another extension's MWI is not available"
         );
         for (line, headers, status) in [
             ("sip:102@acme.example", "Event: refer\r\n", 489),

@@ -1,5 +1,5 @@
-//! Errands: what a request outside of dialogs, or the end of a call, sets going at a node. A small machine each, with inputs and
-//! outputs that are the same for all, so that whoever runs one can run them all.
+//! Request tasks: small state machines that finish an out-of-dialog request or write a call's CDR. They share their
+//! input and output types, so that one actor can run any of them.
 
 mod write_cdr;
 
@@ -15,54 +15,50 @@ use crate::requests::response::Answer;
 
 pub use write_cdr::WriteCdr;
 
-/// What can happen to an errand.
 #[derive(Debug, Clone)]
 pub enum Input {
-    /// It had to wait in line for the log, and it is its turn.
+    /// The task has reached the front of the pacer's queue.
     Turn,
-    /// What became of its proposal; `None` when that is not known and the node gave up asking.
+    /// The outcome of its proposal; `None` if it is unknown and the node has stopped retrying.
     Proposed(Option<Outcome>),
-    /// Whether this node has applied by now all that a quorum had acknowledged.
+    /// Whether this node has applied everything that a quorum had acknowledged.
     CaughtUp(bool),
-    /// What is known of each of the phones that were asked about.
+    /// The status of each binding in [`Output::QueryPhones`].
     Phones(Vec<Option<PhoneStatus>>),
 }
 
-/// What an errand can ask for: one thing at a time is answered.
+/// A task waits for at most one reply at a time.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Output {
-    /// Put this to the log, and say [`Input::Proposed`].
+    /// Propose this command, and reply with [`Input::Proposed`].
     Propose(Box<Command>),
-    /// Apply all that a quorum has acknowledged, and say [`Input::CaughtUp`].
+    /// Apply everything that a quorum has acknowledged, and reply with [`Input::CaughtUp`].
     CatchUp,
-    /// Find out how the phones of these bindings are, and say [`Input::Phones`].
+    /// Get the status of these bindings' phones, and reply with [`Input::Phones`].
     AskPhones(Vec<Binding>),
-    /// Answer the request that began it.
+    /// Respond to the request that started the task.
     Answer(Box<Request>, Answer),
-    /// The log has this binding of a flow of this node: it was granted for so many seconds.
+    /// A binding on one of this node's flows was committed, and granted for this many seconds.
     Bound(Box<Binding>, u32),
-    /// A binding is refreshed for so many seconds.
+    /// A binding was refreshed for this many seconds.
     Refreshed(BindingId, u32),
-    /// Tell this phone of what it watches, by the way by which it has asked.
+    /// Send a NOTIFY for this subscription, on the flow of its SUBSCRIBE.
     Notify(TenantId, Box<Watch>, Flow),
 }
 
-/// See the module.
+/// A state machine that performs one task.
 pub trait Errand: fmt::Debug + Send {
-    /// Takes one input.
     fn handle_input(&mut self, known: &Known<'_>, input: Input);
 
-    /// The next thing to carry out, in order.
+    /// The next output to perform, in order.
     fn poll_output(&mut self) -> Option<Output>;
 
-    /// When [`Errand::handle_timeout`] is wanted, on the steady clock.
+    /// When to call [`RequestTask::handle_timeout`], on the steady clock.
     fn poll_timeout(&self) -> Option<u64> {
         None
     }
 
-    /// Lets what is due happen.
     fn handle_timeout(&mut self, _: &Known<'_>) {}
 
-    /// It has done all that it ever will.
     fn is_finished(&self) -> bool;
 }

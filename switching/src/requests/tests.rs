@@ -10,7 +10,7 @@ use tandem_state::{Cause, Command, Outcome, Refusal, Revision, State, TenantId};
 
 mod explained;
 
-/// Reception of node 1, with what surrounds it.
+/// A request handler on node 1, with its context.
 struct Bench {
     reception: Reception,
     node: Node,
@@ -31,7 +31,7 @@ impl Bench {
         Bench { reception, node: Node::default(), state: fixture::state(), uses: 0 }
     }
 
-    /// Who dials 999 there is helped.
+    /// Adds a trunk and the emergency number 999.
     fn with_a_carrier() -> Bench {
         let mut bench = Bench::new();
         let rules = DialRules { country: "44".into(), emergency: vec!["999".into()], ..DialRules::default() };
@@ -43,7 +43,7 @@ impl Bench {
         bench
     }
 
-    /// What comes of a request, counters aside.
+    /// Handles a request and returns the outputs, except for counters.
     fn receive(&mut self, message: Message) -> Vec<Output> {
         let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
         self.reception.receive(&self.node.known(&self.state, 2_000), request);
@@ -51,7 +51,7 @@ impl Bench {
         outputs.filter(|output| !matches!(output, Output::Count(_))).collect()
     }
 
-    /// Proves the password of 101 first.
+    /// Handles a request with valid credentials of 101.
     fn receive_proved(&mut self, text: impl Fn(&str) -> Message) -> Vec<Output> {
         let (to, salt) = (("acme.example", flow(0).remote.ip()), salt(tandem_state::NodeId(1), 1));
         let nonce = self.reception.terms.nonces.issue(to, 2_000, salt);
@@ -128,7 +128,7 @@ fn help_is_called_without_a_quorum() {
     let media: Vec<std::net::SocketAddr> =
         (0..new.ends()).map(|_| "192.0.2.1:4000".parse().unwrap()).collect();
     let known = bench.node.known(&bench.state, 2_000);
-    let call = bench.reception.begin(&known, *new, &media).expect("it begins");
+    let call = bench.reception.begin(&known, *new, &media).expect("the call starts");
     assert!(call.dialogs().all(DialogId::is_alone));
 }
 
@@ -143,14 +143,14 @@ fn a_call_to_nobody_is_refused_and_recorded() {
     });
     assert_eq!(refused, Some(("101", Cause::UnknownNumber)));
     bench.node.calls = 10;
-    assert_eq!(status(&bench.calls("555")), Some(503), "the node has enough calls");
+    assert_eq!(status(&bench.calls("555")), Some(503), "the node is at its call limit");
 }
 
 #[test]
 fn a_registration_goes_through_the_log_once_and_a_refresh_does_not() {
     let mut bench = Bench::new();
     let errand = bench.registers(1).pop();
-    let Some(Output::Enlist(mut errand)) = errand else { panic!("it needs the log: {errand:?}") };
+    let Some(Output::Enlist(mut errand)) = errand else { panic!("expected a task: {errand:?}") };
     errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
     let proposed = errand.poll_output();
     let Some(task::Output::Propose(command)) = proposed else { panic!("{proposed:?}") };
@@ -169,10 +169,10 @@ fn a_registration_goes_through_the_log_once_and_a_refresh_does_not() {
     assert_eq!(status(&refresh), Some(200));
 }
 
-/// What a registration that needs the log answers when that says this, again and again.
+/// Runs a registration whose proposals all have this outcome. Returns the number of proposals and the response status.
 fn registered_with(outcome: Option<Outcome>) -> (usize, u16) {
     let mut bench = Bench::new();
-    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("it needs the log") };
+    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("expected a task") };
     errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
     for proposed in 0.. {
         match errand.poll_output() {
@@ -184,7 +184,7 @@ fn registered_with(outcome: Option<Outcome>) -> (usize, u16) {
             other => panic!("{other:?}"),
         }
     }
-    unreachable!("the loop ends by an answer")
+    unreachable!("the loop ends with a response")
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn who_removes_a_contact_that_is_not_known_here_makes_the_node_catch_up_first() 
         let more = [contact, proof];
         register("101", "acme.example", 1, more.get(..1 + usize::from(!proof.is_empty())).unwrap())
     });
-    let Some(Output::Enlist(mut errand)) = outputs.into_iter().next_back() else { panic!("it is an errand") };
+    let Some(Output::Enlist(mut errand)) = outputs.into_iter().next_back() else { panic!("expected a task") };
     let known = bench.node.known(&bench.state, 2_000);
     errand.handle_input(&known, task::Input::Turn);
     assert_eq!(errand.poll_output(), Some(task::Output::CatchUp));
@@ -217,9 +217,9 @@ fn who_removes_a_contact_that_is_not_known_here_makes_the_node_catch_up_first() 
 #[test]
 fn commands_of_a_registration_are_binds_under_this_lease() {
     let mut bench = Bench::new();
-    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("it needs the log") };
+    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("expected a task") };
     errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
-    let Some(task::Output::Propose(command)) = errand.poll_output() else { panic!("it proposes") };
+    let Some(task::Output::Propose(command)) = errand.poll_output() else { panic!("expected a proposal") };
     assert!(matches!(*command, Command::Bind { node_epoch, replaces: None, .. } if node_epoch.0 == 1));
 }
 

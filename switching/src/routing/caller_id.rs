@@ -1,68 +1,69 @@
-//! Who is shown to whom.
+//! Caller ID presentation and privacy (CLIP, CLIR).
 //!
-//! | Called | Caller | Shown as (`From`) | Besides |
+//! | Callee | Caller | `From` | Other headers |
 //! |---|---|---|---|
 //! | extension | extension | its name and number | |
-//! | extension | somebody outside | as his carrier vouches (`P-Asserted-Identity`), or else as he says | |
-//! | outside | extension | its number there | the same in `P-Asserted-Identity` |
-//! | outside | somebody whom an extension or a flow leads on | the number of that one; if the trunk [shows the caller](Shows), his | `Diversion` and `History-Info` name who leads him on, where the caller is shown |
-//! | anybody | who withholds his number (`Privacy`) | nobody | to a carrier `P-Asserted-Identity` with `Privacy: id` |
+//! | extension | external | the carrier's `P-Asserted-Identity`, or else the caller's `From` | |
+//! | external | extension | its outbound caller ID | the same in `P-Asserted-Identity` |
+//! | external | forwarded | the number of the forwarding extension or call flow | the same in `P-Asserted-Identity` |
+//! | external | forwarded, [passed through](Shows) | the original caller | forwarder in `Diversion`, `History-Info` |
+//! | any | withheld (`Privacy`) | anonymous | to a carrier, `P-Asserted-Identity` with `Privacy: id` |
 //!
-//! Digits of the house are never shown outside, and a caller's own `P-Asserted-Identity`, `Diversion` and `History-Info` count for nothing.
+//! Extension numbers are never presented externally. A phone's own `P-Asserted-Identity`, `Diversion` and
+//! `History-Info` headers are ignored.
 
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::Party;
 use tandem_state::config::Shows;
 
-/// What goes into `From`.
+/// The identity in a `From` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Identity {
     /// The display name; may be empty.
     pub(crate) name: String,
-    /// The URI.
     pub(crate) uri: String,
 }
 
-/// The caller as admission knows it, or nobody in particular when it asks for that (RFC 3323 section 4.1, RFC 3325 section 7).
-/// CDRs name it all the same.
+/// The authenticated caller, or anonymous if the INVITE requests privacy (RFC 3323 section 4.1, RFC 3325 section 7).
+/// CDRs show the caller either way.
 pub(crate) fn of_caller(party: &Party, domain: &str, invite: &Message) -> Identity {
     if wants_no_name(invite) { nobody() } else { named(party, domain) }
 }
 
-/// Somebody who does not withhold his name.
+/// The identity of a party without privacy.
 pub(crate) fn named(party: &Party, domain: &str) -> Identity {
     Identity { name: party.name.clone(), uri: format!("sip:{}@{domain}", party.number) }
 }
 
-/// How a call is shown to a carrier.
+/// The caller ID headers of an outbound call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Outside {
     pub(crate) caller: Identity,
-    /// The caller's number, for the carrier alone where he withholds it (RFC 3325).
+    /// `P-Asserted-Identity` (RFC 3325), which gives the carrier the number even if it is withheld.
     pub(crate) asserted: Option<String>,
     pub(crate) is_private: bool,
-    /// Who leads the caller on (RFC 5806).
+    /// `Diversion` (RFC 5806): the forwarding party.
     pub(crate) diversion: Option<String>,
-    /// The same once more (RFC 7044).
+    /// `History-Info` (RFC 7044), with the same information.
     pub(crate) history: Option<String>,
 }
 
-/// Who calls somebody outside.
+/// The calling side of a call that is being routed.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Caller<'a> {
-    /// The number by which outside knows the one who makes the call, or leads it on.
+    /// The party that makes or forwards the call.
     pub(crate) own: Option<&'a Party>,
-    /// Who called first, where it is led on.
+    /// The original caller of a forwarded call.
     pub(crate) first: Option<&'a Party>,
     pub(crate) is_private: bool,
-    /// The number that a PBX says it is, which is one of its own.
+    /// The caller ID that a PBX asserts, which is one of its own numbers.
     pub(crate) says: Option<&'a str>,
-    /// He knows the PIN of who makes the call, where that wants one, or will be asked for it.
+    /// The extension's PIN, if it needs one, has been entered or will be requested.
     pub(crate) is_proved: bool,
 }
 
-/// The row of the table for a call to this number at a carrier's host.
+/// Applies the module's table to a call to `called` at a carrier's `host`.
 pub(crate) fn to_outside(host: &str, called: &str, shows: Shows, caller: Caller<'_>) -> Outside {
     let Caller { own, first, is_private, .. } = caller;
     let first = first.filter(|first| shows == Shows::Caller && first.number.starts_with('+'));
@@ -78,12 +79,11 @@ pub(crate) fn to_outside(host: &str, called: &str, shows: Shows, caller: Caller<
     }
 }
 
-/// Nobody in particular.
 pub(crate) fn nobody() -> Identity {
     Identity { name: "Anonymous".to_owned(), uri: "sip:anonymous@anonymous.invalid".to_owned() }
 }
 
-/// By its `Privacy`, or by the `From` that phones write when they are told to withhold the number.
+/// Whether the INVITE requests privacy, with a `Privacy` header or an anonymous `From`.
 pub(crate) fn wants_no_name(invite: &Message) -> bool {
     let asked: Vec<&str> =
         invite.headers("Privacy").flat_map(|value| value.split([';', ','])).map(str::trim).collect();
@@ -150,7 +150,7 @@ mod tests {
         assert_eq!(
             shown(Shows::Caller, &party("101"), false).caller.uri,
             "sip:+442079460000@c.example",
-            "no digits of the house"
+            "extension numbers are not presented"
         );
         let withheld = shown(Shows::Own, &eve, true);
         assert_eq!(

@@ -1,10 +1,11 @@
-//! What a dialled number is: one of the tenant's own, or whose of outside.
+//! The dial plan: normalises dialled digits to E.164, and tells the tenant's own numbers and DIDs from external
+//! numbers.
 
 use tandem_state::config::{DialRules, Number};
 use tandem_state::{State, TenantId, without_national_prefix};
 
-/// Whether a request URI's host is this tenant's: its domain, or a bare address or name of the switch, as phones write
-/// that know no domain. Another domain, another tenant's too, is a call to outside.
+/// Whether a Request-URI host addresses this tenant: its domain or, for phones configured without a domain, an IP
+/// address or a node's advertised name. Any other domain, including another tenant's, is foreign.
 pub(crate) fn is_for(state: &State, tenant: TenantId, host: &str) -> bool {
     if let Some((owner, _)) = state.tenant_by_domain(host) {
         return owner == tenant;
@@ -15,17 +16,17 @@ pub(crate) fn is_for(state: &State, tenant: TenantId, host: &str) -> bool {
         || state.nodes.records.values().any(|n| n.sip_advertise == host)
 }
 
-/// The least digits of a number that is dialled without any prefix.
+/// The minimum length of a national number that is dialled without a prefix.
 const BARE_MIN: usize = 8;
 
-/// A number without the `#` behind it.
+/// Strips a trailing `#` from a number.
 pub(crate) fn without_hash(dialled: &str) -> &str {
     let number = dialled.strip_suffix('#').unwrap_or(dialled);
     let is_number = number.len() > 1 && number.bytes().all(|b| b.is_ascii_digit() || b == b'+');
     if is_number { number } else { dialled }
 }
 
-/// The E.164 form of what was dialled, `None` for an extension or feature code, and for what is no number at all.
+/// The E.164 form of `dialled`. `None` for an extension, a feature code or an invalid number.
 pub(crate) fn e164(rules: Option<&DialRules>, dialled: &str) -> Option<String> {
     without_national_prefix(&with_calling_code(rules, dialled)?)
 }
@@ -42,7 +43,8 @@ fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String>
     if let Some(rest) = prefixed(&rules.international) {
         return Some(format!("+{rest}"));
     }
-    // Where a country has no such prefix (Denmark, ten digits in America), what is longer than an extension is a number.
+    // Where a country has no national prefix (Denmark, ten-digit dialling in North America), anything longer than an
+    // extension is a national number.
     let bare = || {
         let is_long = dialled.len() >= BARE_MIN && dialled.bytes().all(|b| b.is_ascii_digit());
         (rules.national.is_empty() && !rules.country.is_empty() && is_long).then_some(dialled)
@@ -50,7 +52,8 @@ fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String>
     prefixed(&rules.national).or_else(bare).map(|rest| format!("+{}{rest}", rules.country))
 }
 
-/// What was dialled, in E.164 form, if it is a number of somebody else's; an emergency number as it is.
+/// The E.164 form of `dialled`, unless it is one of the tenant's own numbers. An emergency number is returned
+/// unchanged.
 pub(crate) fn outside(state: &State, tenant: TenantId, dialled: &str) -> Option<String> {
     if state.is_emergency(tenant, dialled) {
         return Some(dialled.to_owned());

@@ -1,4 +1,5 @@
-//! Why a call goes where it goes, without placing it: the real decision, and what it went by.
+//! `tandem explain`: a dry run of routing and rating. It makes the real decision without placing the call, and lists
+//! the facts that the decision is based on.
 
 use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
@@ -10,67 +11,65 @@ use crate::routing::caller_id::Caller;
 use crate::routing::trunks::{self, NotTaken, Offer};
 use crate::routing::{self, Route, feature_codes, rating};
 
-/// So much of a callflow is told: some go round until their callers hang up.
+/// The maximum number of call flow steps to list. Some call flows loop until the caller hangs up.
 const FLOW_TOLD_MAX: usize = 20;
 
-/// What would become of a call.
+/// The predicted outcome of a call, with its reasons.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Explained {
-    /// What was looked at, each with what was found.
+    /// The name and finding of each step. The names are part of the API.
     pub steps: Vec<(&'static str, String)>,
-    /// Where it goes.
     pub outcome: Outcome,
 }
 
-/// Where a call goes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// To this trunk first.
+    /// The first trunk to be tried.
     Trunk(String),
-    /// To the phones of this extension.
+    /// The extension whose phones ring.
     Extension(String),
-    /// Into this callflow.
+    /// The call flow that answers.
     Flow(String),
-    /// Nowhere: why, and what the caller hears.
+    /// The cause, and the SIP status that the caller gets.
     Refused(Cause, u16),
 }
 
-/// Decides about a call as [`trunks::place`] does for one that comes in now.
+/// Routes a call as [`trunks::route_call`] would at this moment.
 pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -> Explained {
     let mut steps = Vec::new();
-    // As it would stand in an INVITE, without what people put between the digits.
+    // Normalise the number as in an INVITE, without visual separators.
     let uri = format!("sip:{}@invalid", dialled.replace(' ', ""));
     let plain = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
     let (phone, from) = (from, known.view.user_at(tenant, from));
     if phone != from {
-        steps.push(("guest", format!("{from} sits at the phones of {phone}: the call is his")));
+        steps.push(("guest", format!("{from} is hot desking at {phone}, so {from} is the caller")));
     }
     let dialled = feature_codes::speed_dial(known.view, tenant, from, dialled).unwrap_or(dialled);
     let extension = known.view.extension(tenant, from);
     let name = extension.map_or_else(String::new, |extension| extension.name.clone());
     let party = Party { number: from.to_owned(), name };
     if extension.is_none() {
-        steps.push(("caller", format!("{from} is no extension of the tenant: no phone can call as that")));
+        steps.push(("caller", format!("{from} is not an extension of this tenant")));
         return Explained { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
     }
     let (made, limit) = known.view.calls_made(tenant, from);
-    steps.push(("caller", format!("{from} has made {made} of the calls that are up, and may make {limit}")));
+    steps.push(("caller", format!("{from} is using {made} of {limit} concurrent call(s)")));
     let is_emergency = known.view.is_emergency(tenant, dialled);
     if !known.lease.holds && !is_emergency {
         steps.push((
             "node",
-            "it holds no lease, as without a quorum: it takes calls for help alone".to_owned(),
+            "this node has no lease (for example, no quorum) and accepts only emergency calls".to_owned(),
         ));
         return Explained { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
     }
     match routing::outside(known.view, tenant, dialled) {
         Some(_) if is_emergency => {
-            steps.push(("number", format!("{dialled} is for help: no rule, limit or price counts")));
+            steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
             tell_carriers(known, &mut steps, tenant, from, dialled);
         }
         Some(number) => {
-            steps.push(("number", format!("{dialled} is {number}, which is outside")));
+            steps.push(("number", format!("{dialled} is the external number {number}")));
             tell_money(known, &mut steps, tenant, from, &number);
             tell_carriers(known, &mut steps, tenant, from, &number);
         }
@@ -82,10 +81,10 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     if is_locked {
         steps.push((
             "pin",
-            format!("the PIN of {from} was wrong too often: it is locked for up to half an hour"),
+            format!("the PIN of {from} is locked for up to 30 minutes after too many wrong entries"),
         ));
     } else if asks_pin {
-        steps.push(("pin", format!("whoever calls from {from} types its PIN first")));
+        steps.push(("pin", format!("{from} requires its PIN before an outbound call")));
     }
     let caller = Caller { own: Some(&party), is_proved: true, ..Caller::default() };
     let has_room = is_emergency || (made < limit && !is_locked);
@@ -98,21 +97,21 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     Explained { steps, outcome }
 }
 
-/// What the node decides, and then the log.
+/// Routes the call, and then makes the checks that `apply` would make.
 fn decide(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, dialled: &str) -> Result<Route, Cause> {
     let route = trunks::lead_on(known, tenant, caller, dialled).map_err(|refused| refused.cause)?;
     let payer = caller.own.map_or("", |own| &own.number);
     refused_by_the_log(known, tenant, payer, &route).map_or(Ok(route), Err)
 }
 
-/// Why the log would not set the first stretch aside.
+/// The cause, if `apply` would refuse to reserve credit for the first interval.
 fn refused_by_the_log(known: &Known<'_>, tenant: TenantId, from: &str, route: &Route) -> Option<Cause> {
     let charge = route.targets.iter().find_map(|target| target.line.as_ref()?.charge.as_ref())?;
     let refused = known.view.refuses(tenant, from, charge, known.now.cluster)?;
     Some(refusal::cause_of_refusal(&refused))
 }
 
-/// What a number is that is none of outside.
+/// Describes a number that is not external.
 fn own(known: &Known<'_>, tenant: TenantId, dialled: &str) -> String {
     let has_rules = known.view.tenant(tenant).is_some_and(|config| config.dial_rules.is_some());
     let is_known = known.view.extension(tenant, dialled).is_some()
@@ -120,12 +119,12 @@ fn own(known: &Known<'_>, tenant: TenantId, dialled: &str) -> String {
             .map_or_else(|refused| refused.cause, |_| Cause::NormalClearing)
             != Cause::UnknownNumber;
     match (is_known, has_rules) {
-        (true, _) => format!("{dialled} is the tenant's own"),
+        (true, _) => format!("{dialled} is one of the tenant's own numbers"),
         (false, true) => {
-            format!("{dialled} is none that the tenant has, and none of outside by its dial_rules")
+            format!("{dialled} is not one of the tenant's numbers, and dial_rules do not make it an external number")
         }
         (false, false) => {
-            format!("{dialled} is none that the tenant has; without dial_rules only +44... is outside")
+            format!("{dialled} is not one of the tenant's numbers; without dial_rules, external numbers need a +")
         }
     }
 }
@@ -152,14 +151,14 @@ fn reached(
     let mut instead = callee.and_then(|own| place.forwards_to(own, is_there(&own.number)));
     if let Some((pbx, other)) = place.pbx() {
         if is_there(pbx) {
-            steps.push(("pbx", format!("{pbx} names {other}: its calls go there while it can't be reached")));
+            steps.push(("pbx", format!("PBX {pbx} is reachable; if it is not, calls fail over to {other}")));
             return Outcome::Extension(pbx.to_owned());
         }
-        steps.push(("pbx", format!("{pbx} names {other}: its calls go there now: it can't be reached")));
+        steps.push(("pbx", format!("PBX {pbx} is unreachable, so calls fail over to {other}")));
         instead = Some(other);
     }
     if let Some(number) = instead.and_then(|number| routing::outside(known.view, tenant, number)) {
-        steps.push(("forward", format!("{} forwards the call to {number}, and pays for that", payer.number)));
+        steps.push(("forward", format!("{} forwards the call to {number} and pays for it", payer.number)));
         tell_money(known, steps, tenant, &payer.number, &number);
         tell_carriers(known, steps, tenant, &payer.number, &number);
         return match decide(known, tenant, caller, &number) {
@@ -167,7 +166,7 @@ fn reached(
             Err(cause) => Outcome::Refused(cause, refusal::answer_for(cause).status),
         };
     }
-    // Of a queue nobody is named.
+    // A queue step lists no targets.
     let unanswered =
         |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_there(one))).then_some("unreachable");
     for one in place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX) {
@@ -180,12 +179,12 @@ fn reached(
     Outcome::Flow(route.to.name.clone())
 }
 
-/// Why no phone rings at a number that a callflow calls, if none does.
+/// Explains a call flow's target that rings no phone directly. `None` if it does ring one.
 fn rings_nobody(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, number: &str) -> Option<String> {
     match decide(known, tenant, caller, number) {
         Ok(Route { to, place, .. }) => place
-            .map(|_| format!("{number} leads on to {}: explain a call to {number} for the rest", to.name)),
-        Err(cause) => Some(format!("{number} is refused: {}", refusal::answer_for(cause).metric)),
+            .map(|_| format!("{number} routes to {}; explain a call to {number} for details", to.name)),
+        Err(cause) => Some(format!("a call to {number} is refused: {}", refusal::answer_for(cause).metric)),
     }
 }
 
@@ -197,16 +196,16 @@ fn tell_money(
     number: &str,
 ) {
     if !rating::may_call(known, tenant, from, number) {
-        steps.push(("extension", format!("{from} may not call such numbers, by its `allow`")));
+        steps.push(("extension", format!("the `allow` setting of {from} does not include this number class")));
     }
     let Some((config, terms)) =
         known.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
     else {
-        return steps.push(("price", "the tenant has no account: its calls are not charged".to_owned()));
+        return steps.push(("price", "the tenant has no account, so its calls are not charged".to_owned()));
     };
     if let Some(block) = known.view.block_of(tenant, from) {
         let why = block.why.words();
-        steps.push(("block", format!("{from} is blocked: {why}")));
+        steps.push(("block", format!("outbound calls from {from} are blocked for suspected fraud: {why}")));
     }
     let price = rating::of(known, config, &terms.rate_deck, number).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
@@ -218,7 +217,7 @@ fn tell_money(
             Some(price) => {
                 let rate = &price.rate;
                 format!(
-                    "{} {} a minute, {} for the connection, {} at least, counted {} (rate deck {}, {})",
+                    "{} {} per minute, connection fee {}, minimum charge {}, increments {} (rate deck {}, prefix {})",
                     price.currency,
                     rate.per_minute,
                     rate.connect,
@@ -228,25 +227,25 @@ fn tell_money(
                     rate.prefix
                 )
             }
-            None => format!("rate deck {} has none for it", terms.rate_deck),
+            None => format!("rate deck {} has no rate for this number", terms.rate_deck),
         },
     ));
     let free_s = known.view.free_left(tenant, class);
     if free_s > 0 {
-        steps.push(("free", format!("{free_s} s of the plan's free minutes are left, and count first")));
+        steps.push(("free", format!("{free_s} s of the plan's free minutes remain and are used first")));
     }
     if let Some(by) = known.view.reseller(tenant) {
         steps.push((
             "reseller",
-            format!("{} pays too, and can spend {} now", config.reseller, known.view.left(by, WHOLE_TENANT)),
+            format!("reseller {} is also charged, and has {} available", config.reseller, known.view.left(by, WHOLE_TENANT)),
         ));
     }
     let left = known.view.left(tenant, from);
     steps.push(match known.view.capped(tenant) {
         Some(cap) if cap <= left => {
-            ("cap", format!("{left} can be spent now, because the provider's own spend cap leaves no more"))
+            ("cap", format!("{left} available, limited by the provider's spend cap"))
         }
-        _ => ("credit", format!("{left} can be spent now, with balance, credit and spend limits")),
+        _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
     });
 }
 
@@ -259,27 +258,27 @@ fn tell_carriers(
 ) {
     if let Some((owner, _)) = known.view.outside_number(number) {
         let name = known.view.tenant(owner).map_or("", |owner| owner.name.as_str());
-        return steps.push(("carrier", format!("none: the number is that of tenant {name} here")));
+        return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
     }
     let charge = rating::charge(known, tenant, from, number).ok().flatten();
     let mut offers = trunks::offers(known, tenant, number, charge.as_ref());
     offers.sort_by_key(|offer| trunks::trouble(known, offer.trunk).is_some());
     for Offer { trunk, cost, refused, .. } in offers {
         let cost = cost.map_or_else(
-            || "costs nobody knows what".to_owned(),
+            || "has no known cost".to_owned(),
             |(currency, Money(micros))| format!("costs {currency} {} for three minutes", Money(micros)),
         );
         let demotion = known.view.demotion_of(&trunk.name, known.now.cluster).map(|demotion| demotion.why);
         let why = match refused {
-            Some(NotTaken::Full) => ", and all its channels are taken",
-            Some(NotTaken::Closed) => ", and takes no calls at this hour",
-            Some(NotTaken::NoPrice) => ", because its rate deck has no price for the number",
+            Some(NotTaken::Full) => "; skipped: all channels are in use",
+            Some(NotTaken::Closed) => "; skipped: outside its opening hours",
+            Some(NotTaken::NoPrice) => "; skipped: its rate deck has no rate for this number",
             Some(NotTaken::BelowCost) => {
-                ", and a minute, three minutes or an hour by it cost more than the tenant pays"
+                "; skipped: it costs more than the tenant pays for a call of 1, 3 or 60 minutes"
             }
             None => match (demotion, trunks::trouble(known, trunk)) {
-                (Some(why), _) => &format!(", and {} now: others come first", why.words()),
-                (None, Some(trouble)) => &format!(", and {trouble}: others come first at this node"),
+                (Some(why), _) => &format!("; demoted because it {}", why.words()),
+                (None, Some(trouble)) => &format!("; this node prefers other trunks because it {trouble}"),
                 (None, None) => "",
             },
         };

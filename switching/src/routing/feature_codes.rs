@@ -1,5 +1,4 @@
-//! What extensions dial for what the switch does itself, and calls that somebody takes over so: one that rings at a colleague's, one that
-//! was parked, or his own from another phone.
+//! Feature codes (star codes): parses them, and finds the call for pickup, unparking and call pull.
 
 use tandem_callflow::{Forwarded, Setting};
 use tandem_sip::header::Header;
@@ -13,30 +12,32 @@ use crate::features::linked_calls;
 use crate::requests::authentication::claimed;
 use crate::routing::{NoRoute, Route};
 
-/// A code that was dialled.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Code<'a> {
-    /// `*97`: the messages in one's own voicemail.
+    /// `*97`: play the extension's voicemail.
     Messages,
-    /// `*8`: the call that rings at somebody of one's own group; `**102`: the one that rings there.
+    /// `*8`: group pickup. `**102`: directed pickup of 102.
     PickUp(Option<&'a str>),
-    /// `*40`: his own call goes on here, and no more at the phone where he talked.
+    /// `*40`: call pull, which moves the user's active call to this phone.
     Move,
-    /// `*80102`: the phones of 102 answer by themselves.
+    /// `*80102`: intercom (auto-answer) call to 102.
     Intercom(&'a str),
-    /// What somebody changes for himself: `*41` do not disturb; `*42`, `*43`, `*44` and `*47` with a number behind where his calls go always,
-    /// when he is busy, does not answer or has no phone, and without one that they stay; `*45` pause for queues, `*46` leave them; `*48` callers
-    /// without a number, `*49` a second call; `*60730` a wake-up call at 07:30, and `*6` none any more.
+    /// Changes a setting of the dialling extension:
+    /// - `*41`: do not disturb (DND).
+    /// - `*42`, `*43`, `*44`, `*47`: call forwarding always, on busy, on no answer, when unreachable. The target
+    ///   follows the code; the code alone cancels.
+    /// - `*45`, `*46`: pause in queues; log out of or in to queues.
+    /// - `*48`: anonymous call rejection. `*49`: call waiting.
+    /// - `*60730`: wake-up call at 07:30. `*6` cancels it.
     Set(Setting),
-    /// `*0101`: who dials it is 101, and sits here from now on; `*0`: he leaves.
+    /// `*0101`: hot desking, which logs 101 in at this phone. `*0` logs out.
     Sit(&'a str),
-    /// `*3101`: a supervisor hears the call of this extension.
+    /// `*3101`: a supervisor monitors the call of 101.
     Supervise(&'a str),
-    /// `*51`: a place where calls wait. Who transfers one there parks it, and who dials it has it.
+    /// `*51`: a parking slot. A transfer to it parks the call, and dialling it retrieves the call.
     Park(&'a str),
 }
 
-/// The code in what was dialled.
 pub(crate) fn read(dialled: &str) -> Option<Code<'_>> {
     let is_number = |text: &&str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     match dialled {
@@ -68,14 +69,14 @@ pub(crate) fn read(dialled: &str) -> Option<Code<'_>> {
     }
 }
 
-/// `*60730`: he wants to be called at 07:30.
+/// `*60730` sets a wake-up call for 07:30.
 fn wake_up(dialled: &str) -> Option<Setting> {
     let time = dialled.strip_prefix("*6").filter(|time| time.bytes().all(|b| b.is_ascii_digit()))?;
     let (hours, minutes) = time.split_at_checked(2).filter(|(_, minutes)| minutes.len() == 2)?;
     (hours < "24" && minutes < "60").then(|| Setting::WakeUp(format!("{hours}:{minutes}")))
 }
 
-/// `*48102`: 102 is refused, or is no longer. `*71*102`: speed dial 1 is 102; `*71*`: there is none.
+/// `*48102` blocks or unblocks the caller 102. `*71*102` sets speed dial 1 to 102, and `*71*` deletes it.
 fn listed(dialled: &str) -> Option<Setting> {
     let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit() || b == b'+');
     if let Some(number) = dialled.strip_prefix("*48") {
@@ -85,7 +86,7 @@ fn listed(dialled: &str) -> Option<Setting> {
     (is_number(key) && is_number(to)).then(|| Setting::SpeedDial { key: key.to_owned(), to: to.to_owned() })
 }
 
-/// Where calls go from now on.
+/// Parses the call forwarding codes.
 fn forward(dialled: &str) -> Option<Setting> {
     let (code, to) = dialled.split_at_checked(3)?;
     let when = match code {
@@ -100,22 +101,21 @@ fn forward(dialled: &str) -> Option<Setting> {
     (is_number || to == VOICEMAIL).then(|| Setting::Forward { when, to: to.to_owned() })
 }
 
-/// What `*71` stands for: the first speed dial of who dials it.
+/// Expands a speed dial of the extension `by`: `*71` is speed dial 1.
 pub(crate) fn speed_dial<'a>(state: &'a State, tenant: TenantId, by: &str, dialled: &str) -> Option<&'a str> {
     let key = dialled.strip_prefix("*7")?;
     Some(state.extension(tenant, by)?.speed_dials.get(key)?)
 }
 
-/// A call that somebody takes.
+/// The call that a feature code picks up.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Taken<'a> {
-    /// Which.
     pub(crate) call: &'a Call,
-    /// Who leaves it to him, where two talk.
+    /// The leg to replace, for a call pull.
     pub(crate) instead_of: Option<LegId>,
 }
 
-/// The call that an extension takes by this code; of several the one that began first. `None`: nobody waits there.
+/// Finds the call that the extension `by` picks up with this code. Of several ringing calls, it takes the oldest.
 pub(crate) fn wanted<'a>(state: &'a State, tenant: TenantId, by: &str, code: Code<'_>) -> Option<Taken<'a>> {
     let group_of =
         |number: &str| state.extension(tenant, number).map(|extension: &Extension| extension.group.as_str());
@@ -135,7 +135,7 @@ pub(crate) fn wanted<'a>(state: &'a State, tenant: TenantId, by: &str, code: Cod
     match code {
         Code::Park(place) => calls().find(|call| Place::is_parked_at(&call.program, place)).map(whole),
         Code::PickUp(_) => calls().filter(rings).min_by_key(|call| call.start).map(whole),
-        // Whom he keeps waiting may wait on.
+        // Prefer the active call to one on hold.
         Code::Move => linked_calls::talks(state, tenant, by)
             .max_by_key(|(_, leg)| (!leg.held, leg.answered))
             .map(|(call, leg)| Taken { call, instead_of: Some(leg.id) }),
@@ -143,7 +143,8 @@ pub(crate) fn wanted<'a>(state: &'a State, tenant: TenantId, by: &str, code: Cod
     }
 }
 
-/// The call that an INVITE is to take, for it goes to the node that has that. Only who shows a proof is looked after: it is judged there.
+/// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only an INVITE with
+/// credentials is considered; the owner verifies them.
 pub(crate) fn wanted_by<'a>(state: &'a State, invite: &Message) -> Option<&'a Call> {
     let uri = Uri::parse(invite.request_uri()).ok()?;
     let dialled = uri.number().filter(|number| number.starts_with('*'))?;
@@ -152,7 +153,7 @@ pub(crate) fn wanted_by<'a>(state: &'a State, invite: &Message) -> Option<&'a Ca
     Some(wanted(state, tenant, &by, read(&dialled)?)?.call)
 }
 
-/// Where a call is parked that `by` transfers there.
+/// The route for a call that `by` transfers to a parking slot. Busy if the slot is occupied.
 pub(crate) fn park(state: &State, tenant: TenantId, by: &Party, place: &str) -> Result<Route, NoRoute> {
     let to = Party { number: place.to_owned(), name: "Parked".to_owned() };
     if wanted(state, tenant, &by.number, Code::Park(place)).is_some() {

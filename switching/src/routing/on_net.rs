@@ -1,5 +1,6 @@
-//! Outside numbers of other tenants here. A call there goes out and comes in as by a carrier, and never leaves: the node sends itself an
-//! INVITE. So each tenant has a call of its own, with its record, its limits and whatever the number leads to.
+//! On-net calls to another tenant's DID. The node sends itself an INVITE, so the call is outbound for one tenant and
+//! inbound for the other, without reaching a carrier. Each tenant has its own call, with its own CDR, limits and
+//! routing.
 
 use std::sync::Arc;
 
@@ -12,10 +13,10 @@ use crate::routing::caller_id::{self, Caller};
 use crate::routing::trunks::Line;
 use crate::routing::{self, Target};
 
-/// Tenants who lead calls to each other get no further than this with one.
+/// Limits forwarding loops between tenants.
 pub(crate) const HOPS_MAX: u8 = 8;
 
-/// The way to whoever has this number.
+/// The target for an on-net call to this number.
 pub(crate) fn target(known: &Known<'_>, to: &Party, caller: Caller<'_>) -> Option<Target> {
     let flow = linked_calls::way(known.here)?;
     let sent_by = routing::sent_by(known.view, &flow);

@@ -1,4 +1,4 @@
-//! Telephone systems of customers: where they are reached, how many calls they may have, and who calls from there.
+//! SIP trunking for customer PBXs: IP authentication, caller ID screening, DID delivery and channel limits.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -10,7 +10,7 @@ use tandem_state::{Flow, Party, State, TenantId, Transport};
 use crate::requests::authentication::User;
 use crate::routing::{self, Here, Target};
 
-/// Who calls from the address of a PBX, which is its proof.
+/// Authenticates a PBX by its UDP source address and port.
 pub(crate) fn caller(view: &State, flow: &Flow) -> Option<User> {
     let claim = (Kind::Extension, flow.remote.to_string());
     let (tenant, number) = view.index.claims.get(&claim).filter(|_| flow.transport == Transport::Udp)?;
@@ -19,7 +19,7 @@ pub(crate) fn caller(view: &State, flow: &Flow) -> Option<User> {
     Some(User { tenant: *tenant, domain: config.domain.clone(), party })
 }
 
-/// The number that a PBX says it is, if that leads to it. Others show what the switch knows of them.
+/// The caller ID that a PBX asserts, if that number routes to the PBX. Otherwise its configured caller ID applies.
 pub(crate) fn says(view: &State, tenant: TenantId, extension: &str, invite: &Message) -> Option<String> {
     view.extension(tenant, extension)?.pbx.as_ref()?;
     let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
@@ -35,7 +35,7 @@ fn leads_to(view: &State, tenant: TenantId, number: &str, extension: &str) -> bo
     number.is_some_and(|number| matches!(&number.to, NumberTarget::Extension(to) if to == extension))
 }
 
-/// How a PBX is reached for a call to one of its numbers, which it is told of in the request URI.
+/// The targets for a call to a PBX, with the called DID in the Request-URI. Empty if all its channels are in use.
 pub(crate) fn targets(
     view: &State,
     here: &Here,
@@ -77,7 +77,7 @@ pub(crate) fn targets(
     targets
 }
 
-/// A Contact with another user.
+/// Replaces the user part of a contact URI.
 fn named(contact: &str, user: &str) -> String {
     let Some((scheme, rest)) = contact.split_once(':') else { return contact.to_owned() };
     let host = rest.split_once('@').map_or(rest, |(_, host)| host);
@@ -94,7 +94,7 @@ mod tests {
 
     const ACME: TenantId = TenantId(1);
 
-    /// acme's 102 is a PBX at an address, to which a number leads.
+    /// A state in which acme's 102 is a PBX with one DID.
     fn state(pbx: Pbx) -> State {
         let mut state = fixture::state();
         state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;

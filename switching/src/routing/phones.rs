@@ -1,4 +1,4 @@
-//! The phones of an extension, and the ways that lead there.
+//! Location lookup: turns an extension's bindings into call targets, and finds the flows to a phone after a failover.
 
 use std::cmp::Reverse;
 use std::net::SocketAddr;
@@ -12,8 +12,8 @@ use crate::context::Known;
 use crate::features::linked_calls;
 use crate::routing::pbx;
 
-/// The phones of an extension: highest `q` first, and of two as good the one registered later. The flows of one instance
-/// are one phone. A PBX is told by which number it was called.
+/// An extension's phones, by descending `q` and then newest registration first. The flows of one instance form one
+/// target. A PBX gets `called` in the Request-URI.
 pub(super) fn targets_of(
     state: &State,
     here: &Here,
@@ -31,7 +31,7 @@ pub(super) fn targets_of(
     }
 }
 
-/// Whether there is a way to an extension, and a channel left.
+/// Whether the extension has a usable target and a free channel.
 pub(crate) fn is_reached(known: &Known<'_>, tenant: TenantId, extension: &Extension) -> bool {
     !targets_of(known.view, known.here, (tenant, extension), "").is_empty()
 }
@@ -56,7 +56,7 @@ fn registered(state: &State, here: &Here, tenant: TenantId, number: &str) -> Vec
     phones.into_iter().take(TARGETS_MAX).map(|(_, phone)| phone).collect()
 }
 
-/// Two bindings at one socket are one phone that registered twice. Behind a proxy many have one.
+/// Two bindings with the same remote socket are one phone that registered twice, unless they are behind a proxy.
 fn share_a_socket(one: &Target, other: &Target) -> bool {
     let is_direct = one.path.is_empty() && other.path.is_empty();
     is_direct && (one.flow.transport, one.flow.remote) == (other.flow.transport, other.flow.remote)
@@ -69,7 +69,7 @@ fn instance_of(key: &BindingKey) -> Option<&str> {
     }
 }
 
-/// `None` for a phone on a connection of a node that is down: it is gone with it until the phone is back.
+/// `None` if the phone's connection was on a node that is down. The phone is unreachable until it reconnects.
 fn target(state: &State, here: &Here, binding: &Binding) -> Option<Target> {
     let flow = match state.is_down(state.holder_of(&binding.spec.flow)) {
         false => binding.spec.flow.clone(),
@@ -80,8 +80,8 @@ fn target(state: &State, here: &Here, binding: &Binding) -> Option<Target> {
     Some(Target { path: binding.spec.path.clone(), ..target })
 }
 
-/// This node's way to the received address of a phone whose own node is down: nobody knows whether it gets there, the
-/// INVITE is its own probe.
+/// A UDP flow from this node to the source address of a phone whose flow node is down. It may not get through; the
+/// INVITE itself is the test.
 pub(crate) fn instead(here: &Here, lost: &Flow) -> Option<Flow> {
     let reaches = |local: &&SocketAddr| local.is_ipv4() == lost.remote.is_ipv4();
     let local = *here.udp.iter().find(reaches).filter(|_| !lost.is_connection())?;
@@ -89,24 +89,25 @@ pub(crate) fn instead(here: &Here, lost: &Flow) -> Option<Flow> {
     Some(Flow { node: here.node, local, remote, ..lost.clone() })
 }
 
-/// The phone of a leg.
+/// The remote party of a leg.
 #[derive(Debug, Clone, Copy)]
 pub struct Phone<'a> {
-    /// Its extension.
+    /// The extension number.
     pub number: &'a str,
-    /// The URI of its Contact.
     pub contact: &'a str,
-    /// How it was reached.
+    /// The flow that the leg used.
     pub flow: &'a Flow,
-    /// The trunk, if it is a carrier's.
+    /// The trunk's name, for a carrier's leg.
     pub trunk: &'a str,
 }
 
-/// The ways to the phone of a leg whose call comes to this node, the best first: its own flow, if that is to an address that
-/// outlives its node, or another node's, and leads somewhere; a flow by which the same phone has registered; this node's way to its address.
+/// The paths to a leg's phone when its call moves to this node, best first:
+/// 1. The leg's own flow, if its holder is up and the flow survives the move.
+/// 2. Flows on which the same phone is registered.
+/// 3. A UDP flow from this node to the phone's address.
 pub fn ways(state: &State, here: &Here, tenant: TenantId, phone: &Phone<'_>) -> Vec<Way> {
     let is_up = |flow: &Flow| !state.is_down(state.holder_of(flow));
-    // A connection that this node does not have any more says so at once, and the next way is taken.
+    // A connection that this node has lost fails at once, and the next path is tried.
     let lasts = |flow: &Flow| {
         (flow.node != here.node || flow.is_connection() || outlives_its_node(state, flow)) && is_up(flow)
     };
@@ -132,15 +133,15 @@ pub fn ways(state: &State, here: &Here, tenant: TenantId, phone: &Phone<'_>) -> 
     ways
 }
 
-/// Its far end knows a service address.
+/// Whether this is a UDP flow on a service address, which moves to another node.
 fn outlives_its_node(state: &State, flow: &Flow) -> bool {
     !flow.is_connection() && state.nodes.service_addresses.contains_key(&flow.local.ip())
 }
 
-/// `host:port` under which the far end of `flow` knows its node.
+/// The `host:port` by which the remote end of `flow` knows the flow's node.
 pub fn sent_by(state: &State, flow: &Flow) -> String {
     let port = flow.local.port();
-    // A peer of the node's own address is not sent to its service address, which may be gone without a quorum.
+    // A peer that uses the node's own address is not directed to a service address, which may be gone without a quorum.
     let is_bypassed = |host: &str| {
         let is_service = |address| state.nodes.service_addresses.contains_key(&address);
         !flow.is_connection() && !is_service(flow.local.ip()) && host.parse().is_ok_and(is_service)
@@ -212,10 +213,10 @@ mod tests {
         state.nodes.leases = Default::default();
         let targets = registered(&state, &here(), TenantId(1), "101");
         let expected = Flow { node: NodeId(9), local: here().udp[0], ..fixture::flow(0) };
-        assert_eq!(contacts(&targets), ["sip:b@192.0.2.2"], "no lease stands");
+        assert_eq!(contacts(&targets), ["sip:b@192.0.2.2"], "all nodes are down");
         assert_eq!((&targets[0].flow, targets[0].sent_by.as_str()), (&expected, "127.0.0.9:5060"));
         let six = Here { udp: vec!["[::1]:5060".parse().unwrap()], ..here() };
-        assert_eq!(registered(&state, &six, TenantId(1), "101"), [], "no socket of its family");
+        assert_eq!(registered(&state, &six, TenantId(1), "101"), [], "no socket of the phone's address family");
     }
 
     #[test]

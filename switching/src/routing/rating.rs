@@ -1,4 +1,5 @@
-//! What calls cost: the tenant who makes them or has the number that is called, and the provider who hands them to a carrier.
+//! Rating: looks up prices in rate decks and computes a call's first credit reservation. Covers outbound and inbound
+//! charges for tenants and resellers, and carrier costs.
 
 use std::sync::Arc;
 
@@ -15,14 +16,14 @@ use tandem_state::{
 use crate::context::Known;
 use crate::refusal;
 
-/// A rate as it is at the hour at which a call begins. The default is free of charge.
+/// The rate that applies at the start of a call. The default is free of charge.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Price {
     deck: String,
     pub(crate) rate: Rate,
-    /// Since when that version of the price list is in force.
+    /// When this version of the rate deck took effect.
     pub(crate) since: ClusterTime,
-    /// What a minute costs later.
+    /// Later changes of the per-minute price, between peak and off-peak.
     pub(crate) turns: Vec<Turn>,
     pub(crate) currency: String,
 }
@@ -44,11 +45,11 @@ impl Price {
     }
 }
 
-/// Price lists that a node has read.
+/// The rates of an imported rate deck file, loaded into a node's memory.
 pub type PriceList = Arc<Rates>;
 
-/// What a call by somebody of a tenant to this number of outside costs, with its first stretch; `None`: nothing. The number is in E.164 form,
-/// and no emergency one.
+/// The charge for an outbound call, with its first reservation interval; `None` if the tenant has no account. `number`
+/// is in E.164 form and is not an emergency number.
 pub(crate) fn charge(
     known: &Known<'_>,
     tenant: TenantId,
@@ -73,7 +74,7 @@ pub(crate) fn charge(
     Ok(Some(first_stretch(known, tenant, known.view.left(tenant, caller), price, class, resold)))
 }
 
-/// What a tenant pays for a call that a carrier brings to this number of its own; `None`: nothing, nor does its reseller.
+/// The charge for an inbound call to the tenant's DID; `None` if neither the tenant nor its reseller pays.
 pub(crate) fn inbound(known: &Known<'_>, tenant: TenantId, number: &str) -> Result<Option<Charge>, Cause> {
     let Some(config) = known.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
     let price = |payer: TenantId| inbound_price(known, config, payer, number, known.now.cluster);
@@ -83,10 +84,10 @@ pub(crate) fn inbound(known: &Known<'_>, tenant: TenantId, number: &str) -> Resu
         return Ok(None);
     }
     let resold = reseller.map(|by| resold(known, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
-    // A forward to outside needs its share of the last money.
+    // Reserve at most half of the funds, because a forward to the PSTN needs its share.
     let funds = Money(known.view.left(tenant, WHOLE_TENANT).0 / 2);
     let charge = first_stretch(known, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
-    // A flood of calls that nobody pays for opens no media sessions.
+    // Refuse early, so that a flood of unfunded calls opens no media sessions.
     let refused = known.view.refuses(tenant, WHOLE_TENANT, &charge, known.now.cluster);
     refused.map_or(Ok(Some(charge)), |refused| Err(refusal::cause_of_refusal(&refused)))
 }
@@ -106,7 +107,7 @@ fn terms_of<'a>(known: &Known<'a>, payer: TenantId) -> Option<&'a Terms> {
     known.view.tenant(payer)?.account.as_deref()
 }
 
-/// The price of a number that these terms allow, by the tenant's clock.
+/// The price and class of a number, if the account allows that class. Peak hours use the tenant's time zone.
 fn allowed(
     known: &Known<'_>,
     tenant: &Tenant,
@@ -121,7 +122,7 @@ fn allowed(
     Ok((price.ok_or(Cause::NoRate)?, class))
 }
 
-/// As much of a stretch as free minutes and the funds of each level pay for.
+/// The charge for as much of the first reservation interval as free minutes and each payer's funds cover.
 fn first_stretch(
     known: &Known<'_>,
     tenant: TenantId,
@@ -134,7 +135,7 @@ fn first_stretch(
     let free_s = known.view.free_left(tenant, class).min(STRETCH_S);
     let paid_s = match (free_s, tariff.lasts(funds, STRETCH_S)) {
         (0, Some(paid_s)) => paid_s,
-        // Who can't pay the least hears that from the log.
+        // The funds do not cover the first increment. `apply` will refuse the call.
         (0, None) => tariff.increments.first_s,
         (STRETCH_S, _) => STRETCH_S,
         (free_s, _) => {
@@ -147,7 +148,7 @@ fn first_stretch(
     Charge { free_s, resold: resold.map(Box::new), ..price.charged(class, paid_s) }
 }
 
-/// What a call of his tenant costs a reseller.
+/// The reseller's charge for a call of its tenant.
 fn resold(known: &Known<'_>, by: TenantId, price: Price, class: NumberClass) -> Resold {
     let tariff = price.rate.tariff();
     let paid_s =
@@ -155,7 +156,7 @@ fn resold(known: &Known<'_>, by: TenantId, price: Price, class: NumberClass) -> 
     Resold { by, charge: price.charged(class, paid_s), cost: None }
 }
 
-/// Whether an extension may call this number of outside, as far as its tenant has said; what the tenant may is another matter.
+/// Whether the extension's `allow` list permits this external number. The account's own list is checked separately.
 pub(crate) fn may_call(known: &Known<'_>, tenant: TenantId, caller: &str, number: &str) -> bool {
     let allow = known.view.extension(tenant, caller).and_then(|extension| extension.allow.as_ref());
     let Some((allow, config)) = allow.zip(known.view.tenant(tenant)) else { return true };
@@ -164,13 +165,14 @@ pub(crate) fn may_call(known: &Known<'_>, tenant: TenantId, caller: &str, number
     allow.contains(&class(config, price.as_ref(), number))
 }
 
-/// What kind of number it is for a tenant who has this price for it.
+/// The number's class, from its rate and the tenant's country.
 pub(crate) fn class(tenant: &Tenant, price: Option<&Price>, number: &str) -> NumberClass {
     let home = tenant.dial_rules.as_ref().map_or("", |rules| rules.country.as_str());
     NumberClass::of(number, price.map(|price| &price.rate), home)
 }
 
-/// The price of a number by a rate deck, and by the clock of a tenant. An error: this node has not read the list yet.
+/// A number's current price in a rate deck, in the tenant's time zone. Fails if this node has not loaded the deck's
+/// file yet.
 pub(crate) fn of(
     known: &Known<'_>,
     tenant: &Tenant,
@@ -180,8 +182,8 @@ pub(crate) fn of(
     of_call(known, tenant, deck, number, known.now.cluster)
 }
 
-/// What answered talk costs by the price lists of now, at each level: what a CDR has can be put right by that. `None`: one of them has no
-/// price for the number any more.
+/// Re-rates an answered call with the current rate decks, giving each payer's cost, so that a CDR's charge can be
+/// corrected. `None` if a deck has no rate for the number.
 pub fn anew(known: &Known<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
     let (config, charge, answer) = (known.view.tenant(cdr.tenant)?, cdr.charge.as_ref()?, cdr.answer?);
     let seconds = cdr.billed_s.min(charge.paid_s);
@@ -200,7 +202,7 @@ pub fn anew(known: &Known<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
     levels.map(cost).collect()
 }
 
-/// The same for a call that begins then.
+/// Like [`current_price`], for a call that starts at `begins`.
 fn of_call(
     known: &Known<'_>,
     tenant: &Tenant,
@@ -214,7 +216,7 @@ fn of_call(
         Some(markup) => marked_up(known, markup, number)?,
         None => None,
     };
-    // Of two prefixes that are as long the deck's own one counts.
+    // With prefixes of equal length, the deck's own rate wins over the marked-up one.
     let both = [sold, own.map(|(rate, since)| (rate, since, config))].into_iter().flatten();
     let Some((mut rate, since, of)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
         return Ok(None);
@@ -225,7 +227,7 @@ fn of_call(
     Ok(Some(Price { deck: deck.to_owned(), rate, since, turns: turns.unwrap_or_default(), currency }))
 }
 
-/// The price of the deck on which another one is, and that deck: its peak hours count.
+/// The base deck's rate plus the markup. Also returns the base deck, whose peak hours apply.
 fn marked_up<'a>(
     known: &Known<'a>,
     markup: &Markup,
@@ -235,7 +237,7 @@ fn marked_up<'a>(
     Ok(in_force(known, on, number)?.map(|(rate, since)| (markup.applied(rate), since, on)))
 }
 
-/// Of an imported list, the latest that has begun and that this node has; else that of the configuration.
+/// The rate from the latest import that is in effect and loaded on this node, or else from the deck's inline rates.
 fn in_force(known: &Known<'_>, deck: &RateDeck, number: &str) -> Result<Option<(Rate, ClusterTime)>, Cause> {
     let mut begun =
         known.view.rate_tables(&deck.name).filter(|table| table.since <= known.now.cluster).peekable();
@@ -250,14 +252,14 @@ fn in_force(known: &Known<'_>, deck: &RateDeck, number: &str) -> Result<Option<(
     }
 }
 
-/// Whether it is open now, by the clock of a tenant.
+/// Whether the schedule is open at present, in the tenant's time zone.
 pub(crate) fn is_open(known: &Known<'_>, tenant: &Tenant, hours: &Schedule) -> bool {
     let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
     let now = i64::try_from(known.now.cluster.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     now.is_none_or(|now| hours.is_open_at(zone.to_datetime(now)))
 }
 
-/// Sets the price of the hour, and says what follows within two days.
+/// Sets the peak or off-peak price for the start of the call, and returns the price changes of the next 48 hours.
 fn by_the_hour(
     begins: ClusterTime,
     tenant: &Tenant,
@@ -281,7 +283,7 @@ fn by_the_hour(
     turns.filter_map(turn).collect()
 }
 
-/// Which files of price lists a node needs.
+/// The rate deck files that a node must load.
 pub fn lists(view: &tandem_state::State) -> impl Iterator<Item = FileHash> {
     view.config.rate_tables.values().map(|table| table.file)
 }

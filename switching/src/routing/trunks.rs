@@ -1,4 +1,5 @@
-//! Calls to outside and from there: which trunk takes a number, by which of its addresses, and whom a carrier's call means.
+//! SIP trunks to PSTN carriers. Outbound: selects trunks and their addresses, and the caller ID. Inbound: identifies
+//! the trunk by its source address, and routes the DID to its tenant. Also builds the OPTIONS pings for trunks.
 
 mod lcr;
 mod registration;
@@ -28,45 +29,41 @@ use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, Code};
 use crate::routing::{self, NoRoute, Route, TARGETS_MAX, Target, on_net, rating};
 
-/// Where somebody listens for SIP.
+/// A resolved address of a trunk's proxy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hop {
-    /// How.
     pub transport: Transport,
-    /// Where.
     pub address: SocketAddr,
 }
 
-/// What a leg to or from a carrier knows of its trunk.
+/// The trunk settings and call details that a carrier leg needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Line {
-    /// Its name.
+    /// The trunk's name.
     pub trunk: String,
-    /// By which this switch proves itself there.
+    /// The credentials for the carrier's digest challenges.
     pub auth: Option<Login>,
-    /// How the call is shown there.
     pub(crate) shown: caller_id::Outside,
-    /// Who is called, as that carrier is told; of a call that it brings, the number here.
+    /// Outbound: the called URI, in the carrier's format. Inbound: the DID.
     pub(crate) called: String,
-    /// What the tenant pays for that.
+    /// The tenant's charge for this leg.
     pub(crate) charge: Option<Charge>,
-    /// Codecs that may be used there; all, if there are none.
+    /// The allowed codecs; empty allows all.
     pub(crate) codecs: Vec<String>,
-    /// Headers of its calls beside the usual ones.
+    /// Custom headers for the trunk's calls.
     pub(crate) headers: BTreeMap<String, String>,
 }
 
-/// A call that a carrier brings.
+/// An inbound call from a carrier.
 #[derive(Debug, Clone)]
 pub struct Brought {
-    /// By which trunk.
     pub line: Arc<Line>,
-    /// Who calls, as somebody of the tenant whose number it is, and whom he calls: an extension, or a number that leads to a callflow; `None`: nobody has that number here.
+    /// The caller, as a user of the tenant that owns the DID, and the extension or number to route to. `None` if no
+    /// tenant has the DID.
     pub call: Option<(User, String)>,
 }
 
-/// Finds whom `dialled` reaches for an extension: phones of its tenant, or whoever a carrier knows by it. `is_private`: he is not to be
-/// shown who calls.
+/// Routes a call from an extension, within its tenant or to a carrier. `is_private` withholds the caller ID.
 pub fn place(
     known: &Known<'_>,
     tenant: TenantId,
@@ -77,7 +74,7 @@ pub fn place(
     lead_on(known, tenant, Caller { own: Some(from), is_private, ..Caller::default() }, dialled)
 }
 
-/// The same for somebody whom `own` leads on.
+/// Like [`route_call`], with full caller details, such as the original caller of a forwarded call.
 pub(crate) fn lead_on(
     known: &Known<'_>,
     tenant: TenantId,
@@ -97,7 +94,7 @@ pub(crate) fn lead_on(
     }
 }
 
-/// The addresses of all trunks that take the number are one target: each is tried when the one before fails.
+/// Routes an outbound call. The addresses of all eligible trunks form one target, and are tried in sequence.
 fn to_outside(
     known: &Known<'_>,
     tenant: TenantId,
@@ -108,14 +105,14 @@ fn to_outside(
     let is_odd = to.number.strip_prefix('+').is_some_and(|digits| {
         !(SHORTEST..=LONGEST).contains(&digits.len()) || !digits.bytes().all(|b| b.is_ascii_digit())
     });
-    // No American area code begins with 0 or 1: those are prefixes there, as in 011.
+    // No North American area code starts with 0 or 1. Those digits are dialling prefixes, as in 011.
     let has_prefix = ["+10", "+11"].iter().any(|start| to.number.starts_with(start));
-    // Whatever else stands in it, somebody behind a carrier could read another number.
+    // A downstream switch could read such a number as a different one.
     if is_odd || has_prefix {
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }
     let payer = caller.own.map_or("", |own| own.number.as_str());
-    // Somebody of the house has a number there himself, whoever leads him on.
+    // If the original caller is an extension, it presents its own caller ID even when forwarded.
     let of_house = caller.first.filter(|first| known.view.extension(tenant, &first.number).is_some());
     let own = of_house.or(caller.own);
     let says = |number: &str| {
@@ -129,7 +126,7 @@ fn to_outside(
     if !is_emergency && (is_guarded || !rating::may_call(known, tenant, payer, &to.number)) {
         return Err(NoRoute { to, cause: Cause::ClassNotAllowed });
     }
-    // What is hosted here never goes out: a carrier would bring it back.
+    // A DID that is hosted here stays on-net: a carrier would only send the call back.
     if known.view.outside_number(&to.number).is_some() {
         let target = on_net::target(known, &to, caller).into_iter();
         return Ok(Route { direction: CallDirection::Outbound, to, targets: target.collect(), place: None });
@@ -152,7 +149,7 @@ fn to_outside(
         return Err(NoRoute { to, cause: refused.map_or(Cause::UnknownNumber, NotTaken::cause) });
     }
     let hops = taken.iter().flat_map(|offer| {
-        // Who needs help waits for no channel.
+        // An emergency call does not wait for a channel reservation.
         let is_counted = offer.trunk.channels.is_some() && !is_emergency;
         let hops = targets(known, offer.trunk, &to, caller, charge.as_ref()).into_iter();
         hops.map(move |hop| Target { is_counted, ..hop })
@@ -165,18 +162,18 @@ fn to_outside(
     Ok(Route { direction: CallDirection::Outbound, to, targets: vec![target], place: None })
 }
 
-/// A country and two digits.
+/// The minimum number of digits: a country code and two more.
 const SHORTEST: usize = "1112".len();
-/// No number has more digits (E.164).
+/// The maximum number of digits (E.164).
 const LONGEST: usize = 15;
 
-/// Why this node can't use a trunk now, or tries it last; for people.
+/// Why this node cannot use a trunk, or tries it last. The text is shown to users, after the trunk's name.
 pub fn trouble(known: &Known<'_>, trunk: &Trunk) -> Option<&'static str> {
     let hops = hops(known, trunk);
     if hops.is_empty() {
-        return Some("has no address in the DNS");
+        return Some("cannot be resolved in DNS");
     }
-    hops.iter().all(|(_, hop)| known.around.is_avoided(hop.address)).then_some("took no call a moment ago")
+    hops.iter().all(|(_, hop)| known.around.is_avoided(hop.address)).then_some("recently failed to accept a call")
 }
 
 fn targets(
@@ -187,7 +184,7 @@ fn targets(
     charge: Option<&Charge>,
 ) -> Vec<Target> {
     let number = match (&trunk.number_prefix, to.number.strip_prefix('+')) {
-        // In a URI a `#` begins something else.
+        // A `#` must be escaped in a URI.
         (Some(prefix), Some(digits)) => format!("{}{digits}", prefix.replace('#', "%23")),
         _ => to.number.clone(),
     };
@@ -211,7 +208,7 @@ fn targets(
     hops(known, trunk).into_iter().filter_map(target).collect()
 }
 
-/// The OPTIONS by which all addresses of a trunk are asked whether they are there, each with the dialog that its answer names.
+/// Builds an OPTIONS ping for each address of a trunk, with the dialog ID that identifies its response.
 pub fn pings(known: &Known<'_>, trunk: &Trunk, product: &str) -> Vec<(DialogId, Message, Flow)> {
     let ping = |(proxy, hop): (Proxy<'_>, Hop)| {
         let (flow, dialog) = (flow(known, hop, proxy.host)?, DialogId::from(known.draw_leg()));
@@ -232,7 +229,7 @@ pub fn pings(known: &Known<'_>, trunk: &Trunk, product: &str) -> Vec<(DialogId, 
     hops(known, trunk).into_iter().filter_map(ping).collect()
 }
 
-/// The addresses of all proxies of a trunk, in their order.
+/// The addresses of all of a trunk's proxies, in order.
 fn hops<'a>(known: &Known<'_>, trunk: &'a Trunk) -> Vec<(Proxy<'a>, Hop)> {
     trunk
         .proxies()
@@ -240,7 +237,7 @@ fn hops<'a>(known: &Known<'_>, trunk: &'a Trunk) -> Vec<(Proxy<'a>, Hop)> {
         .collect()
 }
 
-/// An address needs no DNS.
+/// A proxy's addresses. An IP address needs no DNS lookup.
 fn resolved(known: &Known<'_>, proxy: &Proxy<'_>) -> Vec<Hop> {
     let Some(ip) = proxy.address() else { return known.around.hops(proxy) };
     let transport = proxy.transport.unwrap_or(Transport::Udp);
@@ -248,10 +245,10 @@ fn resolved(known: &Known<'_>, proxy: &Proxy<'_>) -> Vec<Hop> {
     vec![Hop { transport, address: SocketAddr::new(ip, proxy.port.unwrap_or(usual)) }]
 }
 
-/// What SIP over TLS means by an address without a port.
+/// The default port for SIP over TLS.
 const SECURE_PORT: u16 = 5061;
 
-/// `host` is the name that a carrier has to prove where it is reached by TLS.
+/// The flow to a trunk address. With TLS, the carrier's certificate must be valid for `host`.
 fn flow(known: &Known<'_>, hop: Hop, host: &str) -> Option<Flow> {
     if hop.transport != Transport::Udp {
         let name = Some(host).filter(|_| hop.transport == Transport::Tls);
@@ -262,7 +259,7 @@ fn flow(known: &Known<'_>, hop: Hop, host: &str) -> Option<Flow> {
     Some(Flow { node: known.node(), transport: hop.transport, local, remote: hop.address, connection: 0 })
 }
 
-/// A new connection to a carrier that another node had one to.
+/// Opens a new connection to a carrier, to replace one that another node had.
 pub(crate) fn connected(known: &Known<'_>, trunk: &str, lost: &Flow) -> Option<Flow> {
     let trunk = known.view.find::<Trunk>(TenantId::PROVIDER, trunk)?;
     let found = hops(known, trunk).into_iter().find(|(_, hop)| hop.address == lost.remote);
@@ -270,10 +267,10 @@ pub(crate) fn connected(known: &Known<'_>, trunk: &str, lost: &Flow) -> Option<F
     flow(known, Hop { transport: lost.transport, address: lost.remote }, proxy.host)
 }
 
-/// The number by which outside knows an extension: its `caller_id`, else the first that leads to it, else the first of its tenant. Digits
-/// of the house are nobody's business there.
+/// An extension's outbound caller ID: its `caller_id`, else the first DID that routes to it, else the tenant's first
+/// DID. Extension numbers are never presented.
 fn shown_outside(view: &State, tenant: TenantId, from: &Party) -> Option<Party> {
-    // Another tenant's number is shown by nobody else.
+    // A tenant must not present another tenant's DID.
     let is_free = |number: &&str| view.outside_number(number).is_none_or(|(owner, _)| owner == tenant);
     let own = view.extension(tenant, &from.number).map(|extension| extension.caller_id.as_str());
     let own = own.filter(is_free);
@@ -282,22 +279,22 @@ fn shown_outside(view: &State, tenant: TenantId, from: &Party) -> Option<Party> 
     let numbers = || view.all_of::<Number>(tenant).filter(|number| number.number.starts_with('+'));
     let first =
         || numbers().find(leads_there).or_else(|| numbers().next()).map(|number| number.number.as_str());
-    // What leads to a flow from outside is its number there.
+    // A call flow that was reached through a DID presents that DID.
     let itself =
         || numbers().find(|number| number.number == from.number).map(|number| number.number.as_str());
     let number = own.filter(|own| !own.is_empty()).or_else(itself).or_else(first)?;
     Some(Party { number: number.to_owned(), name: from.name.clone() })
 }
 
-/// The call of a request that comes from a carrier's address; `None`: it comes from elsewhere.
+/// Identifies the trunk and DID of an inbound INVITE. `None` if `source` is not a trunk's address.
 pub fn brought(view: &State, source: IpAddr, invite: &Message) -> Option<Brought> {
     let trunks = || view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.sends_from(source));
-    // Several with one address are told apart by the name under which the switch is registered.
+    // Trunks that share an address are distinguished by the username that Tandem registered with.
     let user = Uri::parse(invite.request_uri()).ok().and_then(|uri| uri.user);
     let is_named = |trunk: &&Trunk| {
         trunk.auth.as_ref().is_some_and(|auth| auth.register && Some(auth.username.as_str()) == user)
     };
-    // Or by the number that is called.
+    // Failing that, by the called DID.
     let called = number_here(view, "", invite).map(|(_, number)| number.number.as_str());
     let by_number = trunks().filter_map(|trunk| Some((trunk.brings(called?)?, trunk)));
     let by_number = by_number.max_by_key(|(length, _)| *length).map(|(_, trunk)| trunk);
@@ -311,21 +308,21 @@ pub fn brought(view: &State, source: IpAddr, invite: &Message) -> Option<Brought
     })
 }
 
-/// The number of somebody here that an INVITE from outside means.
+/// The DID that an inbound INVITE calls, and its tenant.
 fn number_here<'a>(view: &'a State, country: &str, invite: &Message) -> Option<(TenantId, &'a Number)> {
     called(invite).find_map(|dialled| {
-        // Carriers write it with and without what stands before the country's code, or without that too.
+        // Carriers send the number with `+`, with `00`, with neither, or in national format.
         let bare = dialled.trim_start_matches('+').trim_start_matches("00");
         let inland = || view.outside_number(&format!("+{country}{}", bare.trim_start_matches('0')));
         view.outside_number(&format!("+{bare}")).or_else(|| inland().filter(|_| !country.is_empty()))
     })
 }
 
-/// Who calls whom by an INVITE from outside, where numbers without a country's code are of this country.
+/// The caller and the destination of an inbound INVITE. Numbers in national format belong to `country`.
 pub(crate) fn wanted(view: &State, country: &str, invite: &Message) -> Option<(User, String)> {
     let (tenant, number) = number_here(view, country, invite)?;
     let called = match &number.to {
-        // A PBX is told which of its numbers it is.
+        // A PBX needs the DID, not its extension number.
         NumberTarget::Extension(extension)
             if view.extension(tenant, extension).is_some_and(|extension| extension.pbx.is_none()) =>
         {
@@ -337,14 +334,14 @@ pub(crate) fn wanted(view: &State, country: &str, invite: &Message) -> Option<(U
         | NumberTarget::Room(_) => &number.number,
     };
     let (domain, mut party) = (view.tenant(tenant)?.domain.clone(), caller_of(country, invite));
-    // Nobody outside looks like a colleague.
+    // An external caller must not appear to be an extension.
     if view.extension(tenant, &party.number).is_some() {
         party.number = "anonymous".to_owned();
     }
     Some((User { tenant, domain, party }, called.clone()))
 }
 
-/// What a leg that was taken over knows of its trunk.
+/// The trunk settings for a leg that was taken over.
 pub fn known_line(view: &State, trunk: &str) -> Option<Arc<Line>> {
     view.find::<Trunk>(TenantId::PROVIDER, trunk).map(|trunk| Arc::new(line(trunk)))
 }
@@ -360,7 +357,7 @@ fn line(trunk: &Trunk) -> Line {
 }
 
 impl Line {
-    /// Without rules, and with nobody at either end.
+    /// No trunk, no restrictions, and no parties.
     pub(crate) fn of_nobody() -> Line {
         let nobody = Caller::default();
         Line {
@@ -375,7 +372,8 @@ impl Line {
     }
 }
 
-/// What the carrier vouches for (RFC 3325), else what the caller says. Who withholds his number withholds it from the tenant too.
+/// The caller of an inbound call, from `P-Asserted-Identity` (RFC 3325) or else `From`. A withheld number is hidden
+/// from the tenant too.
 fn caller_of(country: &str, invite: &Message) -> Party {
     if caller_id::wants_no_name(invite) {
         return Party { number: "anonymous".to_owned(), name: String::new() };
@@ -388,7 +386,7 @@ fn caller_of(country: &str, invite: &Message) -> Party {
     Party { number: with_plus(country, number.unwrap_or_else(|| "anonymous".to_owned())), name }
 }
 
-/// Whom an INVITE may mean: where the switch is registered, the request URI is only the name by which it is.
+/// The candidates for the called number. On a registered trunk, the Request-URI may contain only the username.
 fn called(invite: &Message) -> impl Iterator<Item = String> {
     let others = invite.headers("P-Called-Party-ID").chain(invite.header(Header::To));
     let others = others.filter_map(|value| NameAddr::parse(value).ok()).map(|value| value.uri);
@@ -396,15 +394,16 @@ fn called(invite: &Message) -> impl Iterator<Item = String> {
     uris.filter_map(|uri| Some(Uri::parse(uri).ok()?.number()?.into_owned()))
 }
 
-/// What stands in numbers, and in names that stand for them. Phones could not be told of anything else.
+/// Whether the byte is allowed in a caller's number or username. Other bytes could not be sent to phones.
 fn is_dialled(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"+-_.*".contains(&byte)
 }
 
-/// Letters of a caller's name that are passed on.
+/// The maximum length of a caller's name, in characters.
 const NAME_MAX: usize = 80;
 
-/// Some carriers leave out the `+`. What has as many digits as that and no prefix can be nothing else.
+/// Normalises a caller's number to E.164. Some carriers omit the `+`; a long number without a prefix must be
+/// international.
 fn with_plus(country: &str, number: String) -> String {
     let is_number = number.len() >= SHORTEST && number.bytes().all(|b| b.is_ascii_digit());
     match (number.strip_prefix("00"), number.strip_prefix('0')) {
@@ -417,7 +416,7 @@ fn with_plus(country: &str, number: String) -> String {
     if is_whole { format!("+{number}") } else { number }
 }
 
-/// The least digits of a number with its country's code that can't be one without: America's own have ten.
+/// The minimum length at which a number must include a country code. North American national numbers have ten digits.
 const WHOLE_MIN: usize = 11;
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The words of notices.
+//! NOTIFY bodies: dialog-info for BLF, PIDF for presence, and message-summary for MWI.
 
 use std::borrow::Cow;
 
@@ -7,8 +7,8 @@ use tandem_state::{LegDirection, LegRecord, State, TenantId};
 
 use crate::features::voicemail;
 
-/// The dialogs of an extension, all of them each time. One that has none has one that is over: some phones want to be told so. Who is not
-/// to be disturbed is in one: that is how lamps say it.
+/// The full dialog-info of an extension. An idle extension gets one terminated dialog, because some phones need that.
+/// DND is shown as a confirmed dialog, which lights the BLF key.
 pub(super) fn dialogs<'a>(
     state: &State,
     domain: &str,
@@ -30,7 +30,7 @@ pub(super) fn dialogs<'a>(
 
 fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
     let stage = if super::talks(state, leg) { "confirmed" } else { "early" };
-    // Seen from the phone.
+    // The direction is from the phone's point of view.
     let direction = if leg.direction == LegDirection::In { "initiator" } else { "recipient" };
     let call = state.calls.active.get(&leg.call);
     let other = call.map(|call| if leg.direction == LegDirection::In { &call.to } else { &call.from });
@@ -44,7 +44,7 @@ fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
     format!("<dialog id=\"{}\" direction=\"{direction}\"><state>{stage}</state>{remote}</dialog>", leg.id)
 }
 
-/// Whether somebody has a phone, and whether he talks (RFC 3863).
+/// PIDF (RFC 3863): whether the extension is available, and whether it is on a call.
 pub(super) fn presence(domain: &str, number: &str, is_there: bool, talks: bool) -> String {
     let entity = xml(&format!("sip:{number}@{domain}")).into_owned();
     let basic = if is_there { "open" } else { "closed" };
@@ -60,7 +60,7 @@ pub(super) fn presence(domain: &str, number: &str, is_there: bool, talks: bool) 
     )
 }
 
-/// How many messages there are in a voicemail.
+/// The message summary of a mailbox: its new and old voicemail counts.
 pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, extension: &str) -> String {
     let messages = voicemail::messages_of(state, tenant, extension);
     let is_heard = |id: &&String| state.find::<VoiceMessage>(tenant, id).is_some_and(|one| one.heard);
@@ -72,7 +72,6 @@ pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, extension:
     )
 }
 
-/// A text as XML has it.
 fn xml(text: &str) -> Cow<'_, str> {
     if !text.contains(['<', '>', '&', '"', '\'']) {
         return Cow::Borrowed(text);

@@ -1,6 +1,6 @@
 use super::*;
 
-/// Of a phone without a translator.
+/// The ping interval of a phone that is not behind NAT.
 const ASK_MS: u64 = 24_000;
 const ASK_SPREAD_MS: u64 = 12_000;
 const TAKEN_UP_MS: u64 = 30_000;
@@ -15,7 +15,7 @@ fn registration() -> Registration {
     Registration::new(Arc::new(id), NodeEpoch(1), Revision(7), 60_000, 1)
 }
 
-/// The command that it has put out.
+/// The command that the machine proposes, if any.
 fn proposed(binding: &mut Registration) -> Option<Command> {
     match binding.poll_output() {
         Some(Output::Propose(command)) => Some(*command),
@@ -96,7 +96,7 @@ fn a_closed_connection_unbinds_at_once_under_the_newest_revision() {
         panic!("nothing was proposed")
     };
     assert_eq!((revision, reason), (Revision(9), UnbindReason::ConnectionLost));
-    assert_eq!(binding.poll_timeout(), None, "its outcome is awaited");
+    assert_eq!(binding.poll_timeout(), None, "it waits for the outcome");
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn a_node_that_takes_up_a_binding_keeps_it_until_the_logs_expiry() {
     assert_eq!(binding.poll_timeout(), Some(480_000));
 }
 
-/// Reached by datagrams, and registered at 1 s for an hour.
+/// A UDP phone that registered at 1 s for an hour.
 fn asked() -> Registration {
     let mut binding = registration();
     let bound = Input::Bound {
@@ -147,9 +147,9 @@ fn asked() -> Registration {
     binding
 }
 
-/// Lets what is next due happen: when that was, and what came of it.
+/// Fires the next timer. Returns its time and the output.
 fn next(binding: &mut Registration) -> (u64, Option<Output>) {
-    let due = binding.poll_timeout().expect("something is due");
+    let due = binding.poll_timeout().expect("a timer is set");
     binding.handle_timeout(at(due));
     (due, binding.poll_output())
 }
@@ -191,7 +191,7 @@ fn a_phone_that_does_not_answer_three_times_is_unreachable_until_it_is_heard_and
     assert!(!binding.is_unreachable());
     assert_eq!(next(&mut binding), (asked_ms + 3 * ANSWER_MS, Some(Output::Unanswered)));
     assert!(binding.is_unreachable());
-    // Asked once each time from now on.
+    // An unreachable phone gets one ping per round.
     let again: Vec<Option<Output>> = (0..4).map(|_| next(&mut binding).1).collect();
     let (ask, none) = (Some(Output::Ask), Some(Output::Unanswered));
     assert_eq!(again, [ask.clone(), none.clone(), ask, none]);
@@ -232,7 +232,7 @@ fn a_phone_behind_a_translator_is_asked_before_that_forgets_it() {
     binding.handle_input(at(0), taken_up);
     let mut now_ms = 0;
     for heard in 0..100 {
-        let asked_ms = binding.poll_timeout().expect("it is asked");
+        let asked_ms = binding.poll_timeout().expect("a ping is scheduled");
         assert!(asked_ms - now_ms <= 25_000, "{heard}: after {} ms", asked_ms - now_ms);
         binding.handle_timeout(at(asked_ms));
         assert_eq!(binding.poll_output(), Some(Output::Ask));

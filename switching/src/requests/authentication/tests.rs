@@ -8,12 +8,12 @@ fn key() -> NonceKey {
     NonceKey::new([7; 32])
 }
 
-/// What the phone at the fixture's flow is asked with.
+/// The realm and host for which a nonce is issued to the fixture's phone.
 fn at(realm: &str) -> (&str, IpAddr) {
     (realm, flow(0).remote.ip())
 }
 
-/// A REGISTER of 101 to a domain, whose credentials are for a user, password, realm and nonce.
+/// A REGISTER of 101 at `domain`, with credentials for the given user, password, realm and nonce.
 fn proved(
     domain: &str,
     user: &str,
@@ -62,7 +62,7 @@ fn a_request_without_credentials_is_challenged_for_its_tenants_realm() {
     assert_eq!(
         asked(&register("999", "acme.example", 1, &[])),
         challenged("acme.example"),
-        "nobody is told who exists"
+        "the challenge does not reveal which extensions exist"
     );
 }
 
@@ -88,7 +88,7 @@ fn a_wrong_password_and_an_unknown_user_hear_the_same() {
         else {
             panic!("not refused")
         };
-        assert_eq!(why, Some(RefusedFor::UnknownExtension), "support is told");
+        assert_eq!(why, Some(RefusedFor::UnknownExtension), "administrators see the real reason");
     }
 }
 
@@ -213,7 +213,7 @@ fn a_proof_with_another_nodes_nonce_is_taken_of_a_phone_that_lives_here_alone() 
     };
     let mut state = state();
     assert!(at(&state, 2, &request(contact)));
-    assert!(!at(&state, 1, &request(contact)), "nobody knows whether node 2 took it");
+    assert!(!at(&state, 1, &request(contact)), "the nonce may have been used at node 2");
     let binding = tandem_state::NewBinding {
         tenant: TenantId(1),
         number: "101".into(),
@@ -231,5 +231,5 @@ fn a_proof_with_another_nodes_nonce_is_taken_of_a_phone_that_lives_here_alone() 
         tandem_state::Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None };
     apply(&mut state, 2_000, bind);
     assert!(at(&state, 1, &request(contact)));
-    assert!(!at(&state, 1, &request("Contact: <sip:101@203.0.113.66>")), "it would send the calls elsewhere");
+    assert!(!at(&state, 1, &request("Contact: <sip:101@203.0.113.66>")), "a replay must not redirect calls");
 }

@@ -1,5 +1,5 @@
-//! The CDR of a call that has no machine: one that was refused before it began, or whose machine is lost. The log is told until it
-//! has answered.
+//! Writes the CDR of a call without a state machine: one that was refused before it started, or whose machine was lost.
+//! The command is retried until its outcome is known.
 
 use tandem_state::{CallId, Command, NodeEpoch, Outcome, Refusal, RefusedCall};
 
@@ -7,14 +7,13 @@ use super::{Errand, Input, Output};
 use crate::context::Known;
 use crate::refusal;
 
-/// Between two tries.
 const AGAIN_MS: u64 = 2_000;
-/// How often a refused call is proposed.
+/// The maximum number of proposals for a refused call.
 const REFUSED_TRIES_MAX: u32 = 30;
-/// How often the end of a call is, which has a row until then.
+/// The maximum number of proposals to end a call, which stays in the replicated state until one succeeds.
 const END_TRIES_MAX: u32 = 1_000;
 
-/// See the module.
+/// The task that writes the CDR.
 #[derive(Debug)]
 pub struct WriteCdr {
     of: Of,
@@ -37,13 +36,13 @@ enum Stage {
 }
 
 impl WriteCdr {
-    /// Of a call that is refused now.
+    /// For a call that has just been refused.
     pub fn of_refused(known: &Known<'_>, refused: RefusedCall) -> WriteCdr {
         let of = Of::Refused { refused: Box::new(refused), node_epoch: known.epoch() };
         WriteCdr::new(known, of, REFUSED_TRIES_MAX)
     }
 
-    /// Of a call that the log has and no machine here.
+    /// For a replicated call that has no state machine on this node.
     pub fn of_ended(known: &Known<'_>, call: CallId) -> WriteCdr {
         WriteCdr::new(known, Of::Ended(call), END_TRIES_MAX)
     }
@@ -61,7 +60,7 @@ impl WriteCdr {
         self.output = command.map(|command| Output::Propose(Box::new(command)));
     }
 
-    /// `None` when the log has no such call any more.
+    /// `None` if the call is already gone from the replicated state.
     fn command(&self, known: &Known<'_>) -> Option<Command> {
         match &self.of {
             Of::Refused { refused, node_epoch } => {
@@ -78,7 +77,7 @@ impl WriteCdr {
         let is_known = !matches!(outcome, None | Some(Err(Refusal::OutcomeForgotten)));
         let next = outcome.and_then(Result::err).as_ref().and_then(refusal::next_epoch);
         self.stage = match (&mut self.of, next) {
-            // It was refused only because the lease had ended.
+            // The command was refused only because the lease had ended.
             (Of::Refused { node_epoch, .. }, Some(next)) => {
                 *node_epoch = next;
                 Stage::Again { at_ms: now_ms + AGAIN_MS }

@@ -1,4 +1,4 @@
-//! What is said of a call beforehand is what becomes of it.
+//! Checks that `explain` predicts what happens to a real call.
 
 use proptest::prelude::*;
 use tandem_state::config::{RateDeck, SpendLimits, Terms};
@@ -7,7 +7,7 @@ use tandem_state::*;
 use super::*;
 use crate::routing::explain::{self, Outcome as Fate};
 
-/// What a tenant may, and what two carriers ask.
+/// A tenant's account and the rates of two carriers.
 #[derive(Debug, Clone)]
 struct World {
     balance: i64,
@@ -66,7 +66,7 @@ fn bench(world: &World) -> Bench {
         ..acme
     }));
     for (name, cost) in ["a", "b"].into_iter().zip(world.costs) {
-        // Who has no price for it takes it not.
+        // A carrier without a rate for the number does not get the call.
         changes.push(deck(name, if cost.is_some() { "+4" } else { "+9" }, cost.unwrap_or(0), false));
         let proxy = format!("203.0.113.{}", name.len());
         let channels = (name == "a").then_some(world.channels);
@@ -78,7 +78,7 @@ fn bench(world: &World) -> Bench {
     bench
 }
 
-/// The log's word on the call that reception lets begin.
+/// Applies `CreateCall` for an admitted call, and returns the outcome.
 fn created(bench: &mut Bench, call: &crate::requests::NewCall) -> Fate {
     let target = &call.route.targets[0];
     let line = target.line.as_ref().unwrap();

@@ -1,4 +1,5 @@
-//! Least-cost routing: which trunks take a number, and in which order they are tried.
+//! LCR (least-cost routing): selects the trunks that can carry a call, and orders them by quality, cost, prefix and
+//! weight.
 
 use std::cmp::Reverse;
 
@@ -11,28 +12,27 @@ use tandem_state::{Cause, Charge, State, TenantId};
 use crate::context::Known;
 use crate::routing::rating;
 
-/// A trunk that takes numbers like this one.
+/// A trunk whose prefixes match the number.
 #[derive(Debug)]
 pub(crate) struct Offer<'a> {
     pub(crate) trunk: &'a Trunk,
-    /// How many characters of the number it is named for.
+    /// The length of the matching prefix.
     length: usize,
-    /// What a usual talk costs the provider, if its price list is known.
+    /// The currency and the provider's cost for a typical call, if the rate is known.
     pub(crate) cost: Option<(&'a str, Money)>,
-    /// Why it does not get this call.
     pub(crate) refused: Option<NotTaken>,
 }
 
-/// Why a trunk does not get a call. What a caller hears is the first of them.
+/// Why a trunk is skipped. If all trunks are skipped, the earliest variant determines the call's cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum NotTaken {
-    /// All channels are taken.
+    /// All channels are in use.
     Full,
-    /// It costs more than the tenant pays.
+    /// The carrier costs more than the tenant pays.
     BelowCost,
-    /// The carrier has no price for the number.
+    /// The carrier's rate deck has no rate for the number.
     NoPrice,
-    /// It takes no calls at this hour.
+    /// The call is outside the trunk's opening hours.
     Closed,
 }
 
@@ -46,7 +46,8 @@ impl NotTaken {
     }
 }
 
-/// Who takes calls to a country takes its emergency calls, and if nobody does, whoever takes calls.
+/// The trunks that match a number, with their prefix lengths. An emergency number matches the trunks for the tenant's
+/// country and, as a last resort, any outbound trunk.
 pub(super) fn fitting<'a>(
     known: &Known<'a>,
     tenant: TenantId,
@@ -59,9 +60,8 @@ pub(super) fn fitting<'a>(
     known.view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(move |trunk| Some((fits(trunk)?, trunk)))
 }
 
-/// The trunks that take numbers like this one, in the order in which they are tried: the cheapest first, and the longest prefix
-/// where a price is not known. Those that serve badly come after all others.
-/// An emergency call asks for no price and no room.
+/// The matching trunks in the order to try them: cheapest first, or longest prefix first where the cost is unknown.
+/// Demoted trunks come after the others. Emergency calls ignore costs and channel limits.
 pub(crate) fn offers<'a>(
     known: &Known<'a>,
     tenant: TenantId,
@@ -76,13 +76,13 @@ pub(crate) fn offers<'a>(
         Offer { trunk, length, cost, refused }
     };
     let mut offers: Vec<Offer<'_>> = fitting(known, tenant, number).map(offer).collect();
-    // Trunks with prices stand together, so that their prefixes don't go before their prices.
+    // Rank all priced trunks with the same prefix length, so that cost decides among them.
     let priced = offers.iter().filter(|offer| offer.cost.is_some()).map(|offer| offer.length).max();
     let rank = |offer: &Offer<'a>| {
         let length = Reverse(offer.cost.and(priced).unwrap_or(offer.length));
         let cost = offer.cost.map(|(of, cost)| (of != currency, of, cost));
         let is_demoted = known.view.demotion_of(&offer.trunk.name, known.now.cluster).is_some();
-        // Who takes no calls to the country is better than nobody, where help is needed.
+        // For an emergency call, a trunk that does not serve the country is the last resort.
         let is_makeshift = offer.length == 0 && is_emergency;
         (
             is_makeshift,
@@ -103,7 +103,8 @@ pub(crate) fn offers<'a>(
     offers
 }
 
-/// Puts trunks that are as good into an order in which each comes first as often as its weight says. Whoever asks by the same state gets the same.
+/// Shuffles equally ranked trunks, so that each comes first in proportion to its weight. The same state gives the same
+/// order.
 fn by_weight(equal: &mut [Offer<'_>], chance: &mut u64) {
     let weight = |offer: &Offer<'_>| u64::from(offer.trunk.weight.unwrap_or(0));
     for first in 0..equal.len() {
@@ -112,7 +113,7 @@ fn by_weight(equal: &mut [Offer<'_>], chance: &mut u64) {
         if all == 0 {
             return;
         }
-        // SplitMix64: numbers that follow each other give others that don't.
+        // SplitMix64, which turns consecutive seeds into unrelated values.
         *chance = chance.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (*chance ^ (*chance >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -126,7 +127,7 @@ fn by_weight(equal: &mut [Offer<'_>], chance: &mut u64) {
     }
 }
 
-/// Talks that must not be a loss. Fees show in the short one, and the price of a minute in the long one.
+/// The call durations that must not make a loss. Fees dominate the short one, and the per-minute price the long one.
 const COMPARED_S: [u32; 3] = [60, USUAL_TALK_S, 3_600];
 
 fn judged<'a>(
@@ -146,13 +147,13 @@ fn judged<'a>(
     let rate = match rating::of(known, config, &trunk.rate_deck, number) {
         Ok(Some(price)) => price.rate,
         Ok(None) => return (None, Some(NotTaken::NoPrice)),
-        // It is read in a moment.
+        // The rate deck is still loading.
         Err(_) => return (None, full),
     };
-    // The provider earns what his own customer pays: a reseller, where there is one.
+    // The provider's revenue comes from its direct customer, which is the reseller if there is one.
     let charge = charge.map(|charge| charge.levels().last().map_or(charge, |level| &level.charge));
     let retail = charge.and_then(|charge| known.view.find::<RateDeck>(TenantId::PROVIDER, &charge.deck));
-    // What is in another currency can't be compared.
+    // Prices in different currencies are not compared.
     let is_below = retail.is_some_and(|retail| {
         let loses =
             |seconds| charge.and_then(|charge| charge.tariff.price(seconds)) < rate.tariff().price(seconds);

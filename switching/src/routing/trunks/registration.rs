@@ -1,4 +1,5 @@
-//! The switch registers at a carrier that wants that, as a phone does here (RFC 3261 section 10). One node does it at a time.
+//! Trunk registration: Tandem sends REGISTER to a carrier that requires it (RFC 3261 section 10). One node does so at a
+//! time.
 
 use std::net::SocketAddr;
 
@@ -17,37 +18,36 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::in_sip;
 use crate::routing;
 
-/// A registration at one carrier.
+/// The client state of a registration at one carrier.
 #[derive(Debug, Clone)]
 pub struct SignUp {
-    /// By which its answers are known.
+    /// Identifies the responses.
     pub dialog: DialogId,
     cseq: u32,
     challenge: Option<(String, bool)>,
-    /// Proofs that were given since the last answer that was none.
+    /// Challenges answered since the last response that was not a challenge.
     proofs: u32,
-    /// Addresses that were asked and said nothing, or 5xx; the latest last. Others come before them.
+    /// Addresses that have not responded or have returned 5xx, most recent last. Other addresses are tried first.
     in_vain: Vec<SocketAddr>,
-    /// The address that was asked last. The registration stays there while it answers.
+    /// The address of the last request. The registration stays there while it responds.
     asked: Option<SocketAddr>,
 }
 
-/// What a carrier says.
+/// The carrier's final response to a REGISTER.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Said {
-    /// It wants a proof: ask again.
+    /// Send the request again with credentials.
     Prove,
-    /// For so many seconds.
+    /// The granted expiry in seconds.
     Registered(u64),
-    /// Not.
+    /// The SIP status.
     Refused(u16),
 }
 
-/// So long a registration is asked for: when its node dies, another one takes its place sooner.
+/// The requested expiry. If the registering node fails, another node takes over before it ends.
 const EXPIRES_S: u64 = 300;
 
 impl SignUp {
-    /// The first one of a node.
     pub fn begin(known: &Known<'_>) -> SignUp {
         SignUp {
             dialog: DialogId::from(known.draw_leg()),
@@ -59,7 +59,7 @@ impl SignUp {
         }
     }
 
-    /// The next REGISTER; `is_end`: calls come here no more.
+    /// Builds the next REGISTER. `is_end` unregisters.
     pub fn request(
         &mut self,
         known: &Known<'_>,
@@ -97,7 +97,8 @@ impl SignUp {
         Some((message.build().ok()?, flow))
     }
 
-    /// The address that was asked last has not served yet, and another one has not failed: that need not wait long.
+    /// Whether the last address has not responded successfully and another has not failed yet, so that a retry can come
+    /// soon.
     pub fn has_backup(&self, known: &Known<'_>, trunk: &Trunk) -> bool {
         let is_open = self.asked.is_some_and(|asked| self.in_vain.contains(&asked));
         is_open && hops(known, trunk).iter().any(|(_, hop)| !self.in_vain.contains(&hop.address))
@@ -115,12 +116,12 @@ impl SignUp {
         let client = ClientAnswer { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc };
         let header = if *by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
         let answer = challenge.answer(client, Method::Register.as_str(), uri);
-        // A nonce is used once: the next request is challenged again.
+        // Each nonce is used once; the next request is challenged again.
         self.challenge = None;
         Some((header, answer))
     }
 
-    /// `None`: it says nothing yet, or answers an earlier request.
+    /// Handles a response. `None` if it is provisional or belongs to an earlier request.
     pub fn answered(&mut self, answer: &Message) -> Option<Said> {
         let status = answer.status().filter(|status| *status >= 200)?;
         if answer.cseq().number != self.cseq {

@@ -11,7 +11,8 @@ fn trunk(name: &str, port: u16, prefixes: &[&str], from: &str) -> ConfigChange {
     ConfigChange::put("", Trunk { name: name.into(), proxy, prefixes, from, ..Trunk::default() })
 }
 
-/// acme dials as in Britain, and has two numbers; `world` takes all, `london` what is there.
+/// acme has British dial rules, and each tenant has one DID. The trunk `world` matches every number, and `london`
+/// matches +4420.
 fn state() -> State {
     let mut state = fixture::state();
     let rules = DialRules {
@@ -78,7 +79,7 @@ fn a_number_of_nobody_here_goes_to_the_trunk_with_the_longest_prefix_and_then_to
     let line = first.line.as_ref().unwrap();
     assert_eq!(
         line.shown.caller.uri, "sip:+442075866660@carrier.example",
-        "by the number that leads to the caller"
+        "the caller ID is the extension's DID"
     );
 
     let dead = ["203.0.113.2:5060", "203.0.113.2:5061"].map(|address| address.parse().unwrap());
@@ -118,7 +119,7 @@ fn an_emergency_number_goes_where_calls_to_the_country_go_whatever_else_has_that
     let changes = vec![ConfigChange::remove::<Trunk>("", "world")];
     fixture::apply(&mut state, 4_000, Command::Configure { changes });
     let route = placed(&state, "999").unwrap();
-    assert_eq!(route.targets[0].contact, "sip:999@carrier.example:5062", "better than nobody");
+    assert_eq!(route.targets[0].contact, "sip:999@carrier.example:5062", "any trunk is the last resort");
 }
 
 #[test]
@@ -137,7 +138,7 @@ fn an_extension_is_shown_by_its_caller_id_where_it_has_one() {
     fixture::apply(&mut state, 4_000, Command::Configure { changes });
     let route = placed(&state, "+33123456789").unwrap();
     let caller = &route.targets[0].line.as_ref().unwrap().shown.caller;
-    assert_eq!(caller.uri, "sip:anonymous@anonymous.invalid", "no carrier learns the numbers of a house");
+    assert_eq!(caller.uri, "sip:anonymous@anonymous.invalid", "extension numbers are not presented");
 }
 
 #[test]
@@ -210,7 +211,7 @@ fn a_price_is_that_of_the_carrier_with_a_markup_unless_the_deck_has_its_own() {
     assert_eq!(["004989123", "004930123999", "0041123456"].map(price), ["0.025", "0.03", "1.00"]);
 }
 
-/// A tenant who pays 0.10 for each minute and 0.05 for the connection, and these rates of `london` and `world`.
+/// The tenant pays 0.10 per minute and a connection fee of 0.05. `rates` are the costs of `london` and `world`.
 fn priced(rates: [&str; 2]) -> State {
     let mut state = state();
     state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
@@ -270,7 +271,7 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
     assert_eq!(unanswered, [(5060, true), (5070, false), (5060, false)]);
     for _ in 0..3 {
         let (request, flow) = sign_up.request(&known, &trunk, false, "Tandem").unwrap();
-        assert_eq!(flow.remote.port(), 5070, "it stays where it is answered");
+        assert_eq!(flow.remote.port(), 5070, "it stays with the proxy that responds");
         let ok = format!(
             "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:u@h>\r\nFrom: <sip:u@h>;tag=1\r\n\
              Call-ID: 1\r\nCSeq: {} REGISTER\r\n\r\n",
