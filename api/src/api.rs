@@ -1,4 +1,4 @@
-//! What every handler needs, and the bounds of the listener.
+//! The handlers' shared state, and the API's limits and timeouts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,26 +16,26 @@ use crate::login::Guesses;
 use crate::problem::Problem;
 use crate::switch::Switch;
 
-/// Bounds of the API on one node.
+/// Limits and timeouts of the API on one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// Connections at once; when there are more, one goes of who has most.
+    /// Maximum concurrent connections. When full, the client that has the most loses one.
     pub connections_max: usize,
-    /// Event streams at once; when there are more, one goes of the token that has most.
+    /// Maximum concurrent event streams. When full, the token that has the most loses one.
     pub streams_max: usize,
-    /// A request's head must arrive within this.
+    /// Time allowed for receiving a request's headers.
     pub head_timeout: Duration,
-    /// A request must be answered within this (streams excepted).
+    /// Time allowed for handling a request. Does not apply to streams.
     pub request_timeout: Duration,
-    /// A wait for a log position ends after this.
+    /// Maximum wait for a Raft log position to be applied.
     pub wait_timeout: Duration,
-    /// A reader of an event stream that takes nothing for so long is cut off.
+    /// An event stream is closed if its client reads nothing for this long.
     pub stream_stall: Duration,
-    /// A comment keeps an idle event stream open this often.
+    /// Interval of the keep-alive comments on an idle event stream.
     pub heartbeat: Duration,
-    /// Length of a body at most.
+    /// Maximum size of a request body.
     pub body_bytes_max: usize,
-    /// The same of an operator's: a whole provider's configuration comes at once.
+    /// Maximum size of an operator's request body, which may hold a provider's whole configuration.
     pub operator_body_bytes_max: usize,
 }
 
@@ -55,7 +55,7 @@ impl Default for Limits {
     }
 }
 
-/// What handlers need. Clones are handles of the same.
+/// The handlers' shared state. Clones share it.
 #[derive(Clone)]
 pub struct Api {
     pub(crate) cluster: Cluster,
@@ -71,7 +71,7 @@ pub struct Api {
 }
 
 impl Api {
-    /// An API over a running cluster and switch. `prometheus` renders what was recorded for `/metrics`.
+    /// Creates the API for a running node. `prometheus` renders `/metrics`.
     pub fn new(
         cluster: Cluster,
         switch: Arc<dyn Switch>,
@@ -93,12 +93,13 @@ impl Api {
         }
     }
 
-    /// Ends event streams and the listener; requests under way are answered. `/readyz` says no from now on.
+    /// Closes the event streams and the listener, and makes `/readyz` fail. Requests in progress are completed.
     pub fn stop(&self) {
         self.stopping.send_replace(true);
     }
 
-    /// The state with all that was acknowledged before now, at any node: something may be unknown here alone.
+    /// Returns a view with every write that any node has acknowledged so far. Used before rejecting an unknown token or
+    /// device, because this node may lag.
     pub(crate) async fn second_look(&self) -> Result<Arc<State>, Problem> {
         self.looks.take(self).await
     }

@@ -1,4 +1,4 @@
-//! What was done and is still to be written into the audit: one place for each token and call, and not many.
+//! Bounds the API hang-ups whose audit records are not yet committed: one slot for each token and call.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,27 +6,27 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tandem_state::CallId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Hang-ups under way or waiting for the audit at most. With a quorum each takes one commit.
+/// Maximum number of hang-ups that are in progress or await their audit record. With a quorum, each takes one commit.
 pub(crate) const PLACES: usize = 64;
 
-/// Whose order, for which call.
+/// A token ID and the call that it hung up.
 type Order = (String, CallId);
 
-/// The hang-ups that wait to be written down.
+/// The hang-ups whose audit records are pending.
 #[derive(Debug)]
 pub(crate) struct Audits {
     places: Arc<Semaphore>,
     waiting: Mutex<BTreeSet<Order>>,
 }
 
-/// Room for one hang-up in the audit.
+/// A reserved slot for one hang-up.
 #[derive(Debug)]
 pub(crate) struct Place {
     audits: Arc<Audits>,
     permit: OwnedSemaphorePermit,
 }
 
-/// One hang-up that was done and is being written down; the only one of its token for its call.
+/// A completed hang-up whose audit record is being written. At most one exists for each token and call.
 #[derive(Debug)]
 pub(crate) struct Writing {
     audits: Arc<Audits>,
@@ -41,7 +41,7 @@ impl Default for Audits {
 }
 
 impl Audits {
-    /// A place, to be had before anything is done that has to be written down.
+    /// Reserves a slot, or returns `None` if all are taken. Call this before the action that must be audited.
     pub(crate) fn place(self: &Arc<Self>) -> Option<Place> {
         let Ok(permit) = Arc::clone(&self.places).try_acquire_owned() else {
             metrics::counter!("tandem_api_audits_refused_total").increment(1);
@@ -50,19 +50,18 @@ impl Audits {
         Some(Place { audits: Arc::clone(self), permit })
     }
 
-    /// How many places are taken.
     pub(crate) fn taken(&self) -> usize {
         PLACES.saturating_sub(self.places.available_permits())
     }
 
-    /// A set is whole between any two calls of its methods.
+    /// Ignores poisoning, because the set is consistent between any two method calls.
     fn waiting(&self) -> MutexGuard<'_, BTreeSet<Order>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Place {
-    /// It was done. `None` while the same order is being written down already.
+    /// Marks the hang-up as done. Returns `None` if its audit record is already being written.
     pub(crate) fn done(self, token_id: &str, call: CallId) -> Option<Writing> {
         let order = (token_id.to_owned(), call);
         let is_first = self.audits.waiting().insert(order.clone());
@@ -83,13 +82,13 @@ mod tests {
     #[test]
     fn an_order_that_is_repeated_is_written_once_and_takes_one_place() {
         let audits = Arc::new(Audits::default());
-        let done = |token: &str, call| audits.place().expect("a place").done(token, CallId(call));
+        let done = |token: &str, call| audits.place().expect("a free slot").done(token, CallId(call));
         let first = done("ann", 1);
         assert!(first.is_some() && done("ann", 1).is_none());
         assert_eq!(audits.taken(), 1);
-        assert!(done("bob", 1).is_some() && done("ann", 2).is_some(), "others are not in its way");
+        assert!(done("bob", 1).is_some() && done("ann", 2).is_some(), "other tokens and calls are independent");
         drop(first);
-        assert!(done("ann", 1).is_some(), "it was written down, and is ordered anew");
+        assert!(done("ann", 1).is_some(), "it can be repeated once it is audited");
         assert_eq!(audits.taken(), 0);
     }
 

@@ -1,4 +1,5 @@
-//! Writes: a body, an idempotency key that is replicated, and a command whose outcome becomes the answer.
+//! Write requests: extractors for the body and the `Idempotency-Key` header, and helpers that propose commands and
+//! audit records.
 
 use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Request};
@@ -16,13 +17,13 @@ use crate::api::Api;
 use crate::problem::Problem;
 use crate::session::Session;
 
-/// The longest idempotency key, in bytes.
+/// Maximum length of an idempotency key.
 const KEY_BYTES_MAX: usize = 255;
 
-/// So much of what serde says of a body is repeated, in bytes.
+/// Maximum length of a serde error in a problem detail, in bytes.
 const DETAIL_MAX: usize = 300;
 
-/// A write with a JSON body.
+/// An authenticated write request with a JSON body.
 #[derive(Debug)]
 pub(crate) struct Change<T> {
     pub(crate) session: Session,
@@ -30,41 +31,41 @@ pub(crate) struct Change<T> {
     pub(crate) body: T,
 }
 
-/// What somebody sends who has no token yet.
+/// A small JSON body that is read without authenticating the request, as for a login.
 #[derive(Debug)]
 pub(crate) struct Plain<T>(pub(crate) T);
 
-/// And how long that may be.
+/// Maximum size of a [`SmallJson`] body.
 const PLAIN_BYTES_MAX: usize = 4_096;
 
-/// A write whose path says it all: no body.
+/// An authenticated write request that needs no body.
 #[derive(Debug)]
 pub(crate) struct Order {
     pub(crate) session: Session,
     pub(crate) key: Option<IdempotencyKey>,
 }
 
-/// A write whose body is a file.
+/// An authenticated write request whose body is a file.
 #[derive(Debug)]
 pub(crate) struct Upload {
     pub(crate) session: Session,
     pub(crate) key: Option<IdempotencyKey>,
     pub(crate) bytes: Vec<u8>,
-    /// Held until the file is kept.
+    /// A permit of [`UPLOADS`], held until the file is stored.
     pub(crate) _place: SemaphorePermit<'static>,
 }
 
-/// Files that are taken at once: each is in memory as a whole.
+/// Limits concurrent uploads, because each is held in memory in full.
 static UPLOADS: Semaphore = Semaphore::const_new(4);
 
-/// A command that was carried out.
+/// The result of a command that was committed and accepted.
 #[derive(Debug)]
 pub(crate) struct Done {
     pub(crate) position: u64,
     pub(crate) reply: Reply,
 }
 
-/// Has a command carried out in the session's name.
+/// Proposes a command as the session's principal, and maps a refusal to a problem.
 pub(crate) async fn carry_out(
     api: &Api,
     session: &Session,
@@ -73,30 +74,29 @@ pub(crate) async fn carry_out(
 ) -> Result<Done, Problem> {
     let committed = api.cluster.propose(session.principal(), key, command).await?;
     let reply = committed.outcome.map_err(|refusal| match refusal {
-        // Whose it is, is no business of another tenant's.
+        // Only operators may learn which tenant owns the value.
         Refusal::Taken { what, .. } if session.operator().is_err() => {
-            Problem::conflict(format!("{what} can't be had: somebody has it"))
+            Problem::conflict(format!("{what} is already in use"))
         }
         refusal => refusal.into(),
     })?;
     Ok(Done { position: committed.position, reply })
 }
 
-/// Writes down what was done in the session's name and changes nothing in the state; asked again about the same view, it is
-/// written once.
+/// Audits an action that does not change the state. Repeating it at the same log position writes only one record.
 pub(crate) async fn audit(api: &Api, session: &Session, action: String) -> Result<(), Problem> {
     let key = own_key(&format!("audit of {action} at {}", session.view.position));
     note(api, session, Some(key), action).await
 }
 
-/// A key of the API's own stands among those of the client in whose name it is: it begins with a character that no header
-/// may have, so that nobody can take it first.
+/// Builds an idempotency key for the API's own use. It shares the client's key space, so it starts with a character
+/// that is invalid in a header: no client can claim it first.
 pub(crate) fn own_key(text: &str) -> IdempotencyKey {
     IdempotencyKey { key: format!("\u{1}{text}"), body_hash: [0; 32] }
 }
 
-/// Has an action written down. While members of a release without this command are in the cluster, as before it, it is
-/// not: that is no reason to refuse the action.
+/// Writes an audit record. If the state machine version does not support `Command::Audit` yet, as during an upgrade,
+/// the record is skipped and the action is still allowed.
 pub(crate) async fn note(
     api: &Api,
     session: &Session,
@@ -129,7 +129,7 @@ impl<T: DeserializeOwned> FromRequest<Api> for Plain<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
-        // Other sites can't send this type without asking.
+        // CSRF protection: a browser sends this content type cross-origin only after a CORS preflight.
         if !is_json(request.headers()) {
             return Err(Problem::not_json());
         }
@@ -166,9 +166,9 @@ async fn read(body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
     match Limited::new(body, bytes_max).collect().await {
         Ok(whole) => Ok(whole.to_bytes().to_vec()),
         Err(error) if error.is::<LengthLimitError>() => {
-            Err(Problem::too_large(format!("a body may have {bytes_max} bytes at most")))
+            Err(Problem::too_large(format!("the request body exceeds the limit of {bytes_max} bytes")))
         }
-        Err(_) => Err(Problem::bad_request("the body ended early")),
+        Err(_) => Err(Problem::bad_request("the request body is incomplete")),
     }
 }
 
@@ -179,21 +179,21 @@ fn is_json(headers: &HeaderMap) -> bool {
 }
 
 fn from_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
-    // Serde would take a list of values for a struct.
+    // Serde would also accept an array for a struct.
     if !bytes.trim_ascii_start().starts_with(b"{") {
-        return Err(Problem::bad_request("the body is no JSON object"));
+        return Err(Problem::bad_request("the request body must be a JSON object"));
     }
     serde_json::from_slice(bytes).map_err(|error| match error.classify() {
         serde_json::error::Category::Data => unfit(&error),
         serde_json::error::Category::Io
         | serde_json::error::Category::Syntax
         | serde_json::error::Category::Eof => {
-            Problem::bad_request(format!("the body is not JSON: {}", cut(&error.to_string(), DETAIL_MAX)))
+            Problem::bad_request(format!("the request body is not valid JSON: {}", cut(&error.to_string(), DETAIL_MAX)))
         }
     })
 }
 
-/// A body that is JSON and not what is asked for. The error repeats what was sent, so it is cut.
+/// The problem for valid JSON that does not match the schema. The error quotes the input, so it is truncated.
 pub(crate) fn unfit(error: &serde_json::Error) -> Problem {
     Problem::invalid("body", cut(&error.to_string(), DETAIL_MAX))
 }
@@ -202,7 +202,7 @@ fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<IdempotencyKey>,
     let Some(value) = parts.headers.get("idempotency-key") else { return Ok(None) };
     let key = value.to_str().unwrap_or_default();
     if key.is_empty() || key.len() > KEY_BYTES_MAX {
-        let detail = format!("an idempotency key has 1 to {KEY_BYTES_MAX} printable ASCII characters");
+        let detail = format!("an idempotency key must have 1 to {KEY_BYTES_MAX} printable ASCII characters");
         return Err(Problem::bad_parameter("Idempotency-Key", detail));
     }
     let target = parts.uri.path_and_query().map_or("", |target| target.as_str());
@@ -240,7 +240,7 @@ mod tests {
         let own = own_key("hang up call 1").key;
         assert!(axum::http::HeaderValue::from_str(&own).is_err(), "{own:?} can be sent");
         let mut parts = parts("PUT", "/", "k");
-        // Octets that a header may have, and its text may not.
+        // Bytes that are valid in a header value, but are not ASCII.
         let odd = axum::http::HeaderValue::from_bytes(&[0x80, b'k']).unwrap();
         parts.headers.insert("idempotency-key", odd);
         assert!(idempotency_key(&parts, b"").is_err());

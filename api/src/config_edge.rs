@@ -1,4 +1,5 @@
-//! What is checked and made of a configuration where it comes in: the state knows no time zones and no MD5.
+//! Provides what configuration input needs and the deterministic state cannot do: password hashes, SIP digests, random
+//! secrets, the clock and time zones.
 
 use std::time::SystemTime;
 
@@ -8,7 +9,7 @@ use tandem_state::config::{Digests, Edge};
 use crate::login;
 use crate::token::hex;
 
-/// This node, with the system's randomness and time zones.
+/// The [`Edge`] that uses this host's randomness, clock and time zone database.
 pub(crate) struct Here;
 
 impl Edge for Here {
@@ -41,7 +42,7 @@ impl Edge for Here {
     }
 }
 
-/// The digests of a password (RFC 7616 section 3.4.2).
+/// Computes the HA1 digests of a SIP password (RFC 7616 section 3.4.2).
 fn digests(number: &str, domain: &str, password: &str) -> Digests {
     use sha2::Digest as _;
     let secret = format!("{number}:{domain}:{password}");
@@ -57,7 +58,7 @@ mod tests {
 
     #[test]
     fn digests_are_those_of_rfc_7616() {
-        // RFC 7616 section 3.9.1: Mufasa, http-auth@example.org, Circle of Life; checked by md5sum and sha256sum.
+        // The example of RFC 7616 section 3.9.1. The expected values come from md5sum and sha256sum.
         let made = digests("Mufasa", "http-auth@example.org", "Circle of Life");
         assert_eq!(made.md5, "3d78807defe7de2157e2b0b6573a855f");
         assert_eq!(made.sha256, "7987c64c30e25f1b74be53f966b49b90f2808aa92faf9a00262392d7b4794232");

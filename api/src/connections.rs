@@ -1,6 +1,6 @@
-//! Who has a connection or an event stream here. There are places for those that have shown no token yet and for those that have; when
-//! they are all taken, the oldest goes of the address, or of the token, that holds most ([`tandem_places`]). So neither a stranger nor a
-//! tenant's client keeps the others out.
+//! Limits HTTP connections and event streams, with fair eviction. Unauthenticated and authenticated connections have
+//! separate pools. When a pool is full, the address or token that holds the most slots loses its oldest
+//! ([`tandem_fair_slots`]), so no client can lock the others out.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -8,10 +8,10 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use tandem_fair_slots::{Places, network};
 use tokio::sync::Notify;
 
-/// See the module. `P` is an address or a token.
+/// A pool of slots with fair eviction. `P` identifies the client: an IP address or a token ID.
 pub(crate) struct Guests<P: Ord + Clone>(Mutex<Places<P, Arc<Notify>>>);
 
-/// A place; given back when dropped.
+/// A slot in a [`ClientPool`], released on drop.
 pub(crate) struct Place<P: Ord + Clone> {
     guests: Arc<Guests<P>>,
     number: u64,
@@ -23,7 +23,7 @@ impl<P: Ord + Clone> Guests<P> {
         Arc::new(Guests(Mutex::new(Places::of(places))))
     }
 
-    /// `needed` is told when the place goes to another one.
+    /// Takes a slot. `evicted` is notified if the slot is later given to another client.
     pub(crate) fn enter(self: &Arc<Self>, party: P, needed: Arc<Notify>) -> Place<P> {
         let (number, gone) = self.lock().enter(party, Arc::clone(&needed));
         if let Some(gone) = gone {
@@ -42,7 +42,7 @@ impl<P: Ord + Clone> Guests<P> {
 }
 
 impl<P: Ord + Clone> Place<P> {
-    /// Returns when the place went to another one.
+    /// Completes when the slot is evicted.
     pub(crate) async fn given_up(&self) {
         self.needed.notified().await;
     }
@@ -54,14 +54,14 @@ impl<P: Ord + Clone> Drop for Place<P> {
     }
 }
 
-/// The places of connections.
+/// The pools for unauthenticated and authenticated connections.
 #[derive(Clone)]
 pub(crate) struct Doors {
     strangers: Arc<Guests<IpAddr>>,
     known: Arc<Guests<String>>,
 }
 
-/// A connection, of which nobody knows more than its address until it shows a token.
+/// A connection's slot. It counts against the source address until the client presents a valid token.
 #[derive(Clone)]
 pub(crate) struct Guest(Arc<Inside>);
 
@@ -70,12 +70,12 @@ struct Inside {
     from: IpAddr,
     stranger: Mutex<Option<Place<IpAddr>>>,
     known: OnceLock<Place<String>>,
-    /// Its place is needed.
+    /// Notified when the connection is evicted.
     gone: Arc<Notify>,
 }
 
 impl Doors {
-    /// A quarter of all is for strangers.
+    /// Reserves a quarter of `connections` for unauthenticated clients.
     pub(crate) fn of(connections: usize) -> Doors {
         let strangers = (connections / 4).max(1);
         Doors {
@@ -93,12 +93,12 @@ impl Doors {
 }
 
 impl Guest {
-    /// The network that it comes from.
+    /// The network of the client's address.
     pub(crate) fn from(&self) -> IpAddr {
         self.0.from
     }
 
-    /// It has shown a token that is known.
+    /// Moves the connection to the authenticated pool, after it has presented a valid token.
     pub(crate) fn shows(&self, token: &str) {
         let Inside { doors, stranger, known, gone, .. } = &*self.0;
         known.get_or_init(|| {
@@ -107,7 +107,7 @@ impl Guest {
         });
     }
 
-    /// Returns when its place went to another one.
+    /// Completes when the connection is evicted.
     pub(crate) async fn given_up(&self) {
         self.0.gone.notified().await;
     }

@@ -29,7 +29,8 @@ pub fn has_console() -> bool {
 }
 
 const PAGE: &str = "index.html";
-/// Nothing but our own files runs there, and no other site may show it. Its phone and its questions go to all nodes.
+/// The Content Security Policy: only the console's own files run, and no site may frame it. `connect-src` is open
+/// because the browser phone and API requests go to any node.
 const POLICY: &str = "default-src 'self'; connect-src 'self' http: https: ws: wss:; style-src 'self' 'unsafe-inline'; \
     img-src 'self' data:; media-src 'self' blob:; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 const SAFE: [(HeaderName, &str); 4] = [
@@ -41,7 +42,7 @@ const SAFE: [(HeaderName, &str); 4] = [
 const NOT_BUILT: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem</title>\
     <p>This binary was built without the console: install Node.js 20 or later and build it again.</html>";
 
-/// What no route of the API has: a file, or the page for a path of its own.
+/// The fallback for paths that are not API routes: serves a static file, or `index.html` for a client-side route.
 pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path().trim_start_matches('/');
     let is_page = !path.starts_with("v1/") && !path.contains('.');
@@ -52,11 +53,11 @@ pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Respo
         None if is_read && path.is_empty() => {
             (SAFE, [(header::CONTENT_TYPE, "text/html; charset=utf-8")], NOT_BUILT).into_response()
         }
-        None => Problem::not_found(format!("no path {}", uri.path())).into_response(),
+        None => Problem::not_found(format!("no such path: {}", uri.path())).into_response(),
     }
 }
 
-/// Packed, if the browser takes that; and not at all, if it has it.
+/// Responds with 304 if the ETag matches, and otherwise with the file, Brotli-compressed if the browser accepts that.
 fn found(name: &str, plain: &File, headers: &HeaderMap) -> Response {
     let has = |name: HeaderName, wanted: &str| {
         let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());

@@ -1,6 +1,6 @@
-//! What all tables have in common that come as CSV files.
+//! Helpers for CSV imports: byte order marks, delimiter detection and the error type.
 
-/// Why a table is not taken: one reason for all of it, or one for each bad row.
+/// Why a CSV file was rejected: one message for the whole file, or one for each invalid row.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct BadTable(pub(crate) Vec<String>);
 
@@ -16,15 +16,15 @@ impl std::fmt::Display for BadTable {
     }
 }
 
-/// A table without the mark that some programs put before it.
+/// Strips a UTF-8 byte order mark, and rejects UTF-16.
 pub(crate) fn plain(text: &[u8]) -> Result<&[u8], String> {
     match text {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err("it is UTF-16: save it as CSV in UTF-8".to_owned()),
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err("the file is UTF-16; save it as CSV in UTF-8".to_owned()),
         _ => Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)),
     }
 }
 
-/// What stands most often in the first line between its words.
+/// Detects the delimiter: the candidate that is most frequent in the first non-empty line.
 pub(crate) fn delimiter(text: &[u8]) -> u8 {
     let first =
         text.split(|byte| *byte == b'\n').find(|line| !line.trim_ascii().is_empty()).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! How fresh a read must be: `at_least=N` waits for a log position, `consistent=true` asks the quorum for one. Who would be refused because
-//! something is not known here gets a second look, once this node has caught up.
+//! Read consistency. `at_least=N` waits for a Raft log position, and `consistent=true` gets a read index from the
+//! quorum. A request with an unknown token is checked again after this node has caught up.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,29 +15,30 @@ use crate::api::Api;
 use crate::problem::Problem;
 use crate::query::parse;
 
-/// How fresh the answer must be.
+/// Query parameters that select the read consistency.
 #[derive(Debug, Clone, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Freshness {
-    /// Wait until this log position is applied here (`X-Tandem-Applied` of an earlier answer).
+    /// Wait until the node has applied this Raft log position. Pass the `X-Tandem-Applied` header of an earlier
+    /// response to read your own writes at any node.
     #[param(value_type = Option<u64>)]
     at_least: Option<String>,
-    /// `true`: include everything that was acknowledged before this request, on any node.
+    /// If `true`, the response reflects every write that any node acknowledged before this request. Requires a quorum.
     #[param(value_type = Option<bool>)]
     consistent: Option<String>,
 }
 
 impl Freshness {
-    /// From a request's query.
+    /// Parses the request's query string.
     pub(crate) fn of(parts: &Parts) -> Result<Freshness, Problem> {
         parse(parts)
     }
 
-    /// Waits until this node's view is as fresh as asked.
+    /// Waits until this node's view meets the requested consistency.
     pub(crate) async fn wait(&self, api: &Api) -> Result<(), Problem> {
         let at_least = match &self.at_least {
             Some(text) => {
-                text.parse().map_err(|_| Problem::bad_parameter("at_least", "not a log position"))?
+                text.parse().map_err(|_| Problem::bad_parameter("at_least", "at_least must be a Raft log position"))?
             }
             None => 0,
         };
@@ -53,17 +54,18 @@ impl Freshness {
     }
 }
 
-/// When the last question to the quorum was asked, and whether it was answered. Many who wait for a second look at once ask one.
+/// Batches consistent reads: concurrent callers share one read index request. Holds the time of the last request, and
+/// whether it succeeded.
 #[derive(Debug, Default)]
 pub(crate) struct SecondLooks(Mutex<Option<(Instant, bool)>>);
 
-/// A node mostly catches up by itself within this, and a stranger's wrong tokens cost the leader no more than one question in that time.
+/// Delay before a read index request. A node usually catches up within it, and invalid tokens cost the leader at most
+/// one request per delay.
 const PAUSE: Duration = Duration::from_millis(20);
-/// So long the quorum is asked.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 impl SecondLooks {
-    /// The state with all that was acknowledged before now, at any node. Without a quorum nobody can know that.
+    /// Returns a view with every write that any node has acknowledged so far. Fails without a quorum.
     pub(crate) async fn take(&self, api: &Api) -> Result<Arc<State>, Problem> {
         let wanted = Instant::now();
         let mut last = self.0.lock().await;
@@ -75,13 +77,13 @@ impl SecondLooks {
                 api.cluster.wait_applied(position, PATIENCE).await.then_some(asked)
             };
             let caught_up = timeout(PATIENCE, caught_up).await.ok().flatten();
-            // Who came meanwhile need not wait as long in vain.
+            // After a failure, record the end time, so that callers that arrived meanwhile fail without another wait.
             *last = Some((caught_up.unwrap_or_else(Instant::now), caught_up.is_some()));
         }
         match *last {
             Some((_, true)) => Ok(api.cluster.view()),
             Some((_, false)) | None => Err(Problem::unavailable(
-                "it is not known here, and there is no quorum that could be asked: `tandem cluster status`",
+                "cannot verify the credentials without a quorum; see `tandem cluster status`",
             )),
         }
     }

@@ -1,10 +1,13 @@
-//! The HTTP API of a node: what operators, tenants' admins and programs see of the cluster.
+//! A node's HTTP (REST) API, for operators, tenant administrators and programs. It also serves the web console, phone
+//! provisioning and SIP over WebSocket.
 //!
-//! Reads answer from this node's immutable view of the replicated state; writes become commands and are answered once
-//! this node has applied them. [`Api`] holds what handlers need, [`serve`] is the listener. Start reading at `router`,
-//! then `session` (who asks, how fresh), `change` (writes), `routes` (one file per resource), `views` (JSON shapes).
+//! Reads use this node's immutable view of the replicated state. Writes become Raft commands, and the response is sent
+//! once this node has applied them. [`Api`] holds the handlers' shared state, and [`serve`] is the listener. Start
+//! reading at `router`, then `session` (authentication and read consistency), `change` (writes), `routes` (one file per
+//! resource) and `views` (JSON types).
 //!
-//! It must never know: SIP messages, RTP, actors, Raft. What needs the running switch goes through [`Switch`].
+//! This crate must not depend on SIP messages, RTP, actors or Raft internals. It reaches call control through
+//! [`Switch`].
 
 mod api;
 mod audit_queue;

@@ -1,5 +1,5 @@
-//! Which members are down, asked of the cluster at most once a second: lists of registrations show it per row, `/metrics`
-//! is asked often.
+//! Caches which cluster members are down, for one second. Registration lists need this for each row, and `/metrics` is
+//! scraped often.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,24 +9,22 @@ use tandem_cluster::{Cluster, MemberState};
 use tandem_state::NodeId;
 use tokio::sync::Mutex;
 
-/// How long an answer is good for.
 const KEPT: Duration = Duration::from_secs(1);
 
-/// The last answer, and when it was had.
+/// The cached member status, with the time at which it was fetched.
 #[derive(Debug, Default)]
 pub(crate) struct Liveness {
     last: Mutex<Option<(Instant, Arc<Members>)>>,
 }
 
-/// How the members are.
 #[derive(Debug)]
 pub(crate) struct Members {
-    /// Those without a lease; before leases are in force, those that don't answer.
+    /// Members without a lease. Under a state machine version without leases: members that do not respond.
     pub(crate) down: BTreeSet<NodeId>,
 }
 
 impl Liveness {
-    /// How the members are, as of a second ago at most.
+    /// Returns the member status, which is at most one second old.
     pub(crate) async fn members(&self, cluster: &Cluster) -> Arc<Members> {
         let mut last = self.last.lock().await;
         if let Some((_, members)) = last.as_ref().filter(|(at, _)| at.elapsed() < KEPT) {

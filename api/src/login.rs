@@ -1,5 +1,6 @@
-//! How people prove who they are: by a password, and a code of their second factor. Who guesses has to wait longer each time. A stranger's
-//! guesses cost an account's owner nothing at a browser that he has logged in with before.
+//! Console authentication: Argon2id passwords, two-factor authentication (TOTP), and brute-force protection. Failed
+//! logins cause an exponential back-off. Other people's failures do not delay a browser that has logged in to the
+//! account before.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -18,18 +19,19 @@ use totp_rs::{Builder, Secret};
 use crate::problem::Problem;
 use crate::token::hex;
 
-/// Checking a password takes a core for some hundredths of a second, and 19 MiB. Whoever is known waits for nobody else.
+/// A password check takes a core for tens of milliseconds, and 19 MiB. Trusted clients have their own permit, so they
+/// never wait behind unknown ones.
 static KNOWN: Semaphore = Semaphore::const_new(1);
 static STRANGERS: Semaphore = Semaphore::const_new(1);
 static QUEUE: Queue = Queue(Mutex::new(BTreeMap::new()));
-/// Strangers that wait, in all and from one network. Others are told to come again.
+/// Maximum number of unknown clients that wait for a password check, in total and per network. Further ones get 429.
 const WAITING_MAX: usize = 64;
 const OF_ONE_MAX: usize = 8;
 
-/// Strangers whose passwords are to be checked, by their networks.
+/// Counts the unknown clients that wait for a password check, by network.
 struct Queue(Mutex<BTreeMap<IpAddr, usize>>);
 
-/// A place in it; given back when dropped.
+/// A slot in the queue, released on drop.
 struct Waiting<'a>(&'a Queue, IpAddr);
 
 impl Queue {
@@ -54,7 +56,8 @@ impl Drop for Waiting<'_> {
     }
 }
 
-/// The hash of a password; `known` if it was made of the same. It takes as long as a call's whole setup, which others do meanwhile.
+/// Hashes a password, or returns `known` if that is a hash of the same password. Hashing is slow, so the runtime moves
+/// other tasks, such as call setup, off this thread.
 pub(crate) fn hashed(password: &str, known: &str) -> String {
     tokio::task::block_in_place(|| hash(password, known))
 }
@@ -78,17 +81,18 @@ fn is_right(password: &str, hash: &str) -> bool {
     hash.is_ok_and(|hash| Argon2::default().verify_password(password.as_bytes(), &hash).is_ok())
 }
 
-/// What the password of nobody is compared with: it takes as long as any other.
+/// The hash that is checked for an unknown user, so that the response time does not reveal which accounts exist.
 const NOBODYS: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBzYWx0$RYKqVeYXdWSpqHVpVh6Zl2rJ3yTDm1ZkQ3sm0YtUFCk";
 
-/// Whether this password is his. For nobody it is not, and takes as long. `from`: where a stranger is.
+/// Checks a user's password. For an unknown user it returns `false`, and takes as long. `from` is the network of an
+/// unknown client, and `None` for a trusted one.
 pub(crate) async fn knows_password(
     user: Option<&User>,
     password: String,
     from: Option<IpAddr>,
 ) -> Result<bool, Problem> {
-    let busy = || Problem::too_many("many passwords are being checked", 1);
+    let busy = || Problem::too_many("too many logins are in progress; try again shortly", 1);
     let _waiting = from.map(|from| QUEUE.enter(from).ok_or_else(busy)).transpose()?;
     let lane = if from.is_some() { &STRANGERS } else { &KNOWN };
     let hash = user.map(|user| user.password_hash.0.clone()).filter(|hash| !hash.is_empty());
@@ -99,7 +103,7 @@ pub(crate) async fn knows_password(
     Ok(found.unwrap_or(false) && is_known)
 }
 
-/// A new secret for a second factor, and the address by which an app on a phone takes it.
+/// Generates a TOTP secret, and its `otpauth://` URI for an authenticator app.
 pub(crate) fn second_factor(email: &str) -> Option<(String, String)> {
     let mut secret = [0_u8; 20];
     getrandom::fill(&mut secret).ok()?;
@@ -108,11 +112,11 @@ pub(crate) fn second_factor(email: &str) -> Option<(String, String)> {
     Some((secret, address))
 }
 
-/// A code counts for so long.
+/// The TOTP time step.
 const STEP_S: u64 = 30;
 
-/// Which code of this secret it is, if it is the present one or its neighbour (RFC 6238 section 5.2) and later than the one that was `used`
-/// last.
+/// Verifies a TOTP code and returns its time step. The step must be the current or an adjacent one (RFC 6238 section
+/// 5.2), and later than the last `used` step, which prevents replay.
 pub(crate) fn step_of_code(secret: &str, code: &str, now_s: u64, used: u64) -> Option<u64> {
     let secret = Secret::try_from_base32(secret).ok()?;
     let factor = Builder::new().with_secret(secret).with_skew(0).with_step_duration(STEP_S).build().ok()?;
@@ -121,21 +125,21 @@ pub(crate) fn step_of_code(secret: &str, code: &str, now_s: u64, used: u64) -> O
     steps.find(|step| *step > used && factor.check(code, step * STEP_S).is_some())
 }
 
-/// Who tried, as far as he is known.
+/// A key under which failed logins are counted.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Party {
-    /// From this network, at this account.
+    /// One network and one account.
     Stranger(IpAddr, String),
-    /// From this network, at any: an office may have one address, and many people who mistype.
+    /// One network and any account. An office may have many users who mistype behind one NAT address.
     Network(IpAddr),
-    /// From anywhere, at this account.
+    /// One account, from any unknown client.
     Strangers(String),
-    /// A browser that has logged in at this account before.
+    /// A browser that has logged in to this account before.
     Friend(String),
 }
 
 impl Party {
-    /// Somebody at a browser that nobody knows.
+    /// The keys for a login from an unknown browser.
     pub(crate) fn unknown(from: IpAddr, email: &str) -> Vec<Party> {
         vec![
             Party::Stranger(from, email.to_owned()),
@@ -145,7 +149,7 @@ impl Party {
     }
 }
 
-/// Guesses that failed at this node.
+/// Counts the failed logins at this node, and computes the back-off.
 #[derive(Debug, Default)]
 pub(crate) struct Guesses(Mutex<BTreeMap<Party, Failed>>);
 
@@ -155,9 +159,9 @@ struct Failed {
     last: Instant,
 }
 
-/// So many may fail before one has to wait.
+/// Failed logins that are allowed before the back-off starts.
 const FREE: u32 = 5;
-/// The same for all strangers together: one alone has to wait long before.
+/// The same for a whole network or account. A single client reaches its own back-off much earlier.
 const FREE_OF_ALL: u32 = 100;
 const WAIT_MAX: Duration = Duration::from_secs(900);
 const KNOWN_MAX: usize = 100_000;
@@ -181,7 +185,7 @@ impl Failed {
 }
 
 impl Guesses {
-    /// So long these have to wait before they may try again.
+    /// The remaining back-off: the longest of these keys.
     pub(crate) fn wait(&self, parties: &[Party], now: Instant) -> Duration {
         let failed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let wait = |party: &Party| {
@@ -191,7 +195,7 @@ impl Guesses {
         parties.iter().filter_map(wait).max().unwrap_or_default()
     }
 
-    /// One more has failed.
+    /// Counts a failed login under each key.
     pub(crate) fn failed(&self, parties: &[Party], now: Instant) {
         let mut failed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if failed.len() >= KNOWN_MAX {
@@ -202,13 +206,13 @@ impl Guesses {
         }
         for party in parties {
             let one = failed.entry(party.clone()).or_insert(Failed { times: 0, last: now });
-            // Who has been quiet for so long begins anew.
+            // The count restarts after `WAIT_MAX` without a failure.
             let before = if now.saturating_duration_since(one.last) > WAIT_MAX { 0 } else { one.times };
             *one = Failed { times: before.saturating_add(1), last: now };
         }
     }
 
-    /// The last try of these was none that failed.
+    /// Takes back the last attempt, which was counted in advance but did not fail.
     pub(crate) fn was_right(&self, parties: &[Party]) {
         let mut failed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for party in parties {
@@ -221,20 +225,20 @@ impl Guesses {
     }
 }
 
-/// What a browser keeps that has logged in at an account: any node knows it again.
+/// The cookie value that marks a browser as trusted for an account. Any node can verify it.
 pub(crate) fn friend(cluster: &Cluster, email: &str) -> String {
     hex(&cluster.derived_key(&format!("browser of {email}")))
 }
 
-/// Whether this is that.
+/// Verifies a trusted browser's cookie, in constant time.
 pub(crate) fn is_friend(cluster: &Cluster, email: &str, shown: &str) -> bool {
     friend(cluster, email).as_bytes().ct_eq(shown.as_bytes()).into()
 }
 
-/// What somebody hears who has to wait.
+/// The 429 response for a client in back-off.
 pub(crate) fn wait_for(wait: Duration) -> Problem {
     Problem::too_many(
-        "too many wrong passwords were tried, for this account or from this address",
+        "too many failed logins for this account or from this address; try again later",
         u32::try_from(wait.as_secs()).unwrap_or(u32::MAX) + 1,
     )
 }
@@ -253,7 +257,7 @@ mod tests {
 
     #[test]
     fn codes_are_those_of_rfc_6238() {
-        // Its appendix B, the last six digits: the secret is 12345678901234567890.
+        // The last six digits of the test vectors in appendix B. The secret is 12345678901234567890.
         let secret = "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ";
         let step = |code: &str, now_s: u64, used: u64| step_of_code(secret, code, now_s, used);
         assert_eq!(step("287082", 59, 0), Some(1));
@@ -293,7 +297,7 @@ mod tests {
             assert_eq!(guesses.wait(others, now), Duration::ZERO, "{others:?}");
         }
         (0..FREE_OF_ALL).for_each(|_| guesses.failed(&elsewhere[2..], now));
-        assert!(guesses.wait(&elsewhere, now) > Duration::ZERO, "many strangers are slowed together");
+        assert!(guesses.wait(&elsewhere, now) > Duration::ZERO, "distributed failures delay the whole account");
         assert_eq!(guesses.wait(&friend, now), Duration::ZERO);
         assert_eq!(guesses.wait(&stranger, now + 2 * WAIT_MAX), Duration::ZERO);
     }

@@ -1,4 +1,4 @@
-//! What the API tells Prometheus, of itself and of the state.
+//! Prometheus metrics for HTTP requests and for the replicated state.
 
 use std::time::Instant;
 
@@ -9,7 +9,7 @@ use metrics::{counter, describe_counter, describe_gauge, describe_histogram, gau
 
 use crate::api::Api;
 
-/// Says what each figure means.
+/// Registers the metrics' help texts.
 pub(crate) fn describe() {
     describe_counter!("tandem_api_requests_total", "HTTP requests answered, by path, method and status");
     describe_histogram!("tandem_api_request_seconds", "Time to answer an HTTP request");
@@ -36,11 +36,11 @@ pub(crate) fn describe() {
     describe_gauge!("tandem_ready", "1 while this node may take calls");
 }
 
-/// Brings the gauges up to date, just before they are read.
+/// Updates the gauges before a scrape.
 pub(crate) async fn refresh(api: &Api) {
     let view = api.cluster.view();
     let own = api.cluster.node_id();
-    // Without names of tenants: this page needs no token.
+    // No tenant labels, because `/metrics` needs no token.
     gauge!("tandem_state_calls").set(whole(view.calls.active.len()));
     gauge!("tandem_state_registrations").set(whole(view.registrations.bindings.len()));
     let calls = view.calls.active.values().filter(|call| call.owner == own).count();
@@ -60,7 +60,7 @@ fn whole(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-/// Counts and times each request under its route, never under its path.
+/// Counts and times each request. The label is the route pattern, never the actual path.
 pub(crate) async fn measure(route: Option<MatchedPath>, request: Request, next: Next) -> Response {
     let (begun, method) = (Instant::now(), request.method().as_str().to_owned());
     let route = route.map_or_else(|| "none".to_owned(), |route| route.as_str().to_owned());
@@ -72,7 +72,7 @@ pub(crate) async fn measure(route: Option<MatchedPath>, request: Request, next: 
     response
 }
 
-/// Methods that a client made up don't become labels.
+/// Maps unknown methods to `other`, so that clients cannot create label values.
 fn known(method: &str) -> String {
     let known = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"];
     known.iter().find(|known| **known == method).map_or("other", |known| known).to_owned()

@@ -1,4 +1,4 @@
-//! Lists in pages: a bounded number of items and an opaque cursor to go on with.
+//! Pagination of lists, with a page size limit and an opaque cursor.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::{Record, Rules, decode, encode};
@@ -8,33 +8,33 @@ use utoipa::{IntoParams, ToSchema};
 use crate::problem::Problem;
 use crate::token::hex;
 
-/// Items on a page when nothing else is asked.
+/// Default page size.
 const LIMIT_DEFAULT: usize = 100;
-/// Items on a page at most.
+/// Maximum page size.
 const LIMIT_MAX: usize = 1000;
 
-/// A page of a list.
+/// One page of a list.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct List<T> {
-    /// What it holds.
+    /// Items. The entries on this page.
     pub items: Vec<T>,
-    /// Give it as `cursor` for the next page; `null` on the last.
+    /// Next cursor. Pass it as `cursor` to get the next page. `null` on the last page. Example: `"63313031"`.
     pub next_cursor: Option<String>,
 }
 
-/// Which page of a list.
+/// Pagination parameters.
 #[derive(Debug, Clone, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PageQuery {
-    /// How many items at most.
+    /// Maximum number of items on the page.
     #[param(value_type = Option<u32>, minimum = 1, maximum = 1000, default = 100)]
     limit: Option<String>,
-    /// `next_cursor` of the page before.
+    /// The `next_cursor` of the previous page. Omit it for the first page.
     cursor: Option<String>,
 }
 
 impl PageQuery {
-    /// How many items at most.
+    /// The validated page size.
     pub(crate) fn limit(&self) -> Result<usize, Problem> {
         let Some(text) = &self.limit else { return Ok(LIMIT_DEFAULT) };
         match text.parse() {
@@ -45,20 +45,20 @@ impl PageQuery {
         }
     }
 
-    /// The cursor as given.
     pub(crate) fn cursor(&self) -> Option<&str> {
         self.cursor.as_deref()
     }
 
-    /// The key after which the page begins.
+    /// Decodes the cursor into the key after which the page starts.
     pub(crate) fn after<K: Record>(&self) -> Result<Option<K>, Problem> {
         let Some(text) = &self.cursor else { return Ok(None) };
-        let bad = || Problem::bad_parameter("cursor", "the cursor is none that this API gave");
+        let bad = || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response");
         let bytes = unhex(text).ok_or_else(bad)?;
         decode(&bytes, Rules(NEWEST_APPLY_VERSION)).map(Some).map_err(|_| bad())
     }
 
-    /// Cuts a page out of what follows `after`; `key` gives each item's place.
+    /// Takes one page from `following`, the items after the cursor, and builds the next cursor from the last item's
+    /// `key`.
     pub(crate) fn cut<I, K: Record>(
         &self,
         mut following: impl Iterator<Item = I>,

@@ -1,4 +1,4 @@
-//! Errors as RFC 9457 problem details: every one says what was wrong, where, and when to try again.
+//! API errors as RFC 9457 problem details, and the mapping of internal errors to HTTP status codes.
 
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
@@ -12,27 +12,30 @@ use utoipa::ToSchema;
 use crate::csv_table::BadTable;
 use crate::switch::HangupError;
 
-/// An error (RFC 9457), sent as `application/problem+json`.
+/// An error response (RFC 9457), sent as `application/problem+json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Problem {
-    /// What kind, as a URI: `urn:tandem:problem:<name>`.
+    /// Type. A URI of the form `urn:tandem:problem:<name>` that identifies the kind of error.
+    /// Example: `"urn:tandem:problem:invalid"`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The kind in words; the same for all problems of the kind.
+    /// Title. A short summary, which is the same for all errors of this type. Example: `"Invalid value"`.
     #[schema(value_type = String)]
     pub title: Box<str>,
-    /// The HTTP status.
+    /// Status. The HTTP status code. Example: `422`.
     pub status: u16,
-    /// What was wrong this time.
+    /// Detail. An explanation of this occurrence of the error.
+    /// Example: `"role must be full or witness"`.
     pub detail: String,
-    /// The member of the request that was wrong.
+    /// Field. The request field, parameter or header that caused the error, if there is one. Example: `"role"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
-    /// The parts of `detail`, where several things were wrong: each bad row of a table.
+    /// Errors. The individual messages when there are several, such as one for each invalid row of a CSV file.
+    /// Example: `["line 4: the MAC address is missing"]`.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     #[schema(value_type = Vec<String>)]
     pub errors: Box<[String]>,
-    /// Try again after so many seconds; also in `Retry-After`.
+    /// Retry after. Seconds to wait before retrying, as in the `Retry-After` header. Example: `2`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_s: Option<u32>,
 }
@@ -54,7 +57,7 @@ impl Problem {
         Problem { field: Some(field.into()), ..self }
     }
 
-    /// Says more.
+    /// Appends to the detail.
     pub(crate) fn and(self, more: &str) -> Problem {
         Problem { detail: format!("{}; {more}", self.detail), ..self }
     }
@@ -63,50 +66,50 @@ impl Problem {
         Problem { retry_after_s: Some(after_s), ..self }
     }
 
-    /// 400: the request makes no sense.
+    /// 400: the request is malformed.
     pub(crate) fn bad_request(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::BAD_REQUEST, "bad-request", "The request can't be understood", detail)
+        Problem::new(StatusCode::BAD_REQUEST, "bad-request", "Bad request", detail)
     }
 
-    /// 400, at a named parameter.
+    /// 400 for a named parameter.
     pub(crate) fn bad_parameter(name: &str, detail: impl Into<String>) -> Problem {
         Problem::bad_request(detail).at(name)
     }
 
-    /// 401: no token, or none that is known.
+    /// 401: the token is missing or unknown.
     pub(crate) fn unauthorized(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::UNAUTHORIZED, "unauthorized", "A valid bearer token is needed", detail)
+        Problem::new(StatusCode::UNAUTHORIZED, "unauthorized", "Authentication required", detail)
     }
 
-    /// 403: a known token that may not do this.
+    /// 403: the token is valid but lacks the permission.
     pub(crate) fn forbidden(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::FORBIDDEN, "forbidden", "The token may not do this", detail)
+        Problem::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail)
     }
 
-    /// 404; also for things of other tenants.
+    /// 404, also for other tenants' resources.
     pub(crate) fn not_found(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::NOT_FOUND, "not-found", "There is no such thing", detail)
+        Problem::new(StatusCode::NOT_FOUND, "not-found", "Not found", detail)
     }
 
     /// 405.
     pub(crate) fn method_not_allowed(detail: impl Into<String>) -> Problem {
-        let title = "The path doesn't take this method";
+        let title = "Method not allowed";
         Problem::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", title, detail)
     }
 
-    /// 408: the request came too slowly, or took too long.
+    /// 408: receiving or handling the request took too long.
     pub(crate) fn timeout(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::REQUEST_TIMEOUT, "timeout", "The request took too long", detail)
+        Problem::new(StatusCode::REQUEST_TIMEOUT, "timeout", "Request timed out", detail)
     }
 
     /// 409.
     pub(crate) fn conflict(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::CONFLICT, "conflict", "The present state doesn't allow it", detail)
+        Problem::new(StatusCode::CONFLICT, "conflict", "Conflict with the current state", detail)
     }
 
     /// 413.
     pub(crate) fn too_large(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", "The body is too long", detail)
+        Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", "Request body too large", detail)
     }
 
     /// 415.
@@ -115,50 +118,50 @@ impl Problem {
         Problem::new(
             StatusCode::UNSUPPORTED_MEDIA_TYPE,
             "unsupported-media-type",
-            "The body is not JSON",
+            "Unsupported media type",
             detail,
         )
     }
 
-    /// 422: understood, but a value is not acceptable.
+    /// 422: the request is well-formed, but a value is invalid.
     pub(crate) fn invalid(field: impl Into<String>, detail: impl Into<String>) -> Problem {
-        let title = "A value is not acceptable";
+        let title = "Invalid value";
         Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid", title, detail).at(field)
     }
 
-    /// 422: the idempotency key belongs to another request.
+    /// 422: the idempotency key was used for a different request.
     pub(crate) fn key_reused() -> Problem {
         let detail =
             "this Idempotency-Key was used with another method, path or body within the last 24 hours";
-        let title = "The idempotency key belongs to another request";
+        let title = "Idempotency key already used";
         Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "key-reused", title, detail).at("Idempotency-Key")
     }
 
     /// 429.
     pub(crate) fn too_many(detail: impl Into<String>, after_s: u32) -> Problem {
-        Problem::new(StatusCode::TOO_MANY_REQUESTS, "too-many", "Not so often", detail).retry(after_s)
+        Problem::new(StatusCode::TOO_MANY_REQUESTS, "too-many", "Too many requests", detail).retry(after_s)
     }
 
-    /// 500: an error of ours; the cause is in the log.
+    /// 500. The caller should log the cause.
     pub(crate) fn internal() -> Problem {
-        let detail = "the node's log says more";
-        Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "An error of the node", detail)
+        let detail = "see the node's log for the cause";
+        Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "Internal error", detail)
     }
 
-    /// 502: another node doesn't answer.
+    /// 502: another node does not respond.
     pub(crate) fn unreachable(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::BAD_GATEWAY, "unreachable", "Another node doesn't answer", detail).retry(2)
+        Problem::new(StatusCode::BAD_GATEWAY, "unreachable", "Node unreachable", detail).retry(2)
     }
 
-    /// 503: no quorum, or too much under way.
+    /// 503: no quorum, or overload.
     pub(crate) fn unavailable(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "Not possible just now", detail).retry(2)
+        Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "Service unavailable", detail).retry(2)
     }
 
-    /// 504: the asked log position didn't come in time.
+    /// 504: the requested Raft log position was not applied in time.
     pub(crate) fn behind(position: u64) -> Problem {
-        let detail = format!("this node has not applied log position {position} yet");
-        Problem::new(StatusCode::GATEWAY_TIMEOUT, "behind", "The node is behind", detail).retry(1)
+        let detail = format!("this node has not yet applied Raft log position {position}");
+        Problem::new(StatusCode::GATEWAY_TIMEOUT, "behind", "Node is lagging", detail).retry(1)
     }
 }
 
@@ -230,7 +233,7 @@ impl From<ProposeError> for Problem {
         match error {
             ProposeError::TooLong => Problem::too_large(error.to_string()),
             ProposeError::Unknown { .. } => Problem::unavailable(
-                "no quorum answered in time; the change may still be made: repeat it with the same Idempotency-Key",
+                "no quorum responded in time; the change may still be applied, so retry with the same Idempotency-Key",
             ),
             ProposeError::Overloaded | ProposeError::Stopped => Problem::unavailable(error.to_string()),
         }
@@ -256,11 +259,11 @@ impl From<ArchiveError> for Problem {
     fn from(error: ArchiveError) -> Problem {
         match error {
             ArchiveError::BadCursor => {
-                Problem::bad_parameter("cursor", "the cursor is none that this API gave")
+                Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response")
             }
             rebuilding @ ArchiveError::Rebuilding { .. } => Problem::unavailable(rebuilding.to_string()),
             ArchiveError::Storage(why) => {
-                tracing::error!(%why, "the archive cannot be read");
+                tracing::error!(%why, "cannot read the archive");
                 Problem::internal()
             }
         }
@@ -272,7 +275,7 @@ impl From<HangupError> for Problem {
         match error {
             HangupError::NotFound => Problem::not_found("no such call, or it has ended"),
             HangupError::Unreachable(why) => Problem::unreachable(why),
-            HangupError::Overloaded => Problem::unavailable("too much is under way"),
+            HangupError::Overloaded => Problem::unavailable("the node is overloaded; try again shortly"),
             HangupError::Refused(why) => Problem::conflict(why),
         }
     }

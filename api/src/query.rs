@@ -1,4 +1,4 @@
-//! Query strings and path segments as typed values, with problems for what can't be read.
+//! Extractors for query strings and path parameters, which reject invalid input with problem details.
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -7,15 +7,14 @@ use serde::de::DeserializeOwned;
 use crate::api::Api;
 use crate::problem::Problem;
 
-/// The query string as a value.
+/// Like axum's `Query`, but rejects with a 400 problem.
 #[derive(Debug)]
 pub(crate) struct Query<T>(pub(crate) T);
 
-/// The path's parameters as a value.
+/// Like axum's `Path`, but rejects with a 404 problem.
 #[derive(Debug)]
 pub(crate) struct Path<T>(pub(crate) T);
 
-/// Reads the query string.
 pub(crate) fn parse<T: DeserializeOwned>(parts: &Parts) -> Result<T, Problem> {
     let query = axum::extract::Query::<T>::try_from_uri(&parts.uri);
     query.map(|query| query.0).map_err(|rejection| Problem::bad_request(rejection.body_text()))

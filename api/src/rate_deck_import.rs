@@ -1,4 +1,5 @@
-//! Price lists as carriers send them: CSV with any columns in any order. All rows are good, or none is taken.
+//! Parses carriers' rate decks from CSV. Columns may be in any order and have various headers. One invalid row rejects
+//! the whole file.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use tandem_state::config::Rate;
 
 use crate::csv_table::{BadTable, delimiter, plain};
 
-/// What a column can mean.
+/// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Column {
     Prefix,
@@ -28,7 +29,8 @@ enum Column {
     Since,
 }
 
-/// Each column by the name that `map` has for it, and what carriers call it: letters and digits alone count.
+/// Each column, with its name in `map` and the headers that carriers use for it. Headers are compared by their letters
+/// and digits only.
 const COLUMNS: [(Column, &str, &[&str]); 13] = [
     (Column::Prefix, "prefix", &["prefix", "code", "dialcode", "destinationcode", "digits", "numberprefix"]),
     (Column::Country, "country_code", &["countrycode", "cc"]),
@@ -102,38 +104,36 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
     ),
 ];
 
-/// What `map` says of a column that is not wanted.
+/// The name in `map` that skips a column.
 const IGNORED: &str = "ignore";
 
-/// Rows of one list.
 const ROWS_MAX: usize = 1_000_000;
-/// So much is said of a bad row, in bytes.
+/// Maximum length of a row's error message, in bytes.
 const WHY_MAX: usize = 200;
-/// Bad rows that are named.
+/// Maximum number of invalid rows that are reported.
 const NAMED_MAX: usize = 1_000;
-/// Columns that are named as not read.
+/// Maximum number of ignored columns that are reported.
 const UNREAD_MAX: usize = 20;
 
-/// A list as it was read.
 #[derive(Debug)]
 pub(crate) struct PriceList {
     pub(crate) rates: Vec<Rate>,
-    /// Headers of the columns that mean nothing here.
+    /// Headers of the columns that were ignored.
     pub(crate) unread: Vec<String>,
 }
 
-/// Reads a list. `named` says which header is meant, such as `per_minute=Rate USD`. The error names each bad row by line, column and
-/// reason.
+/// Parses a rate deck. `mappings` assigns headers to columns, as in `per_minute=Rate USD`. The error lists the invalid
+/// rows with line, column and reason.
 pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<PriceList, BadTable> {
     let text = plain(text)?;
     let mut reader =
         ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
     let headers: Vec<String> = match reader.byte_headers() {
         Ok(headers) => headers.iter().map(|name| String::from_utf8_lossy(name).into_owned()).collect(),
-        Err(error) => return Err(format!("it can't be read as CSV: {error}").into()),
+        Err(error) => return Err(format!("invalid CSV: {error}").into()),
     };
     let columns = columns(&headers, named)?;
-    // Carriers mean money by this word, or seconds.
+    // Carriers use the header "Minimum" for both a minimum charge and a minimum duration.
     let is_unclear = |at: &&usize| headers.get(**at).is_some_and(|name| name.eq_ignore_ascii_case("minimum"));
     let unclear = columns
         .get(&Column::Minimum)
@@ -145,7 +145,7 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
         match reader.read_byte_record(&mut row) {
             Ok(true) => {}
             Ok(false) => break,
-            Err(error) => return Err(format!("it can't be read as CSV: {error}").into()),
+            Err(error) => return Err(format!("invalid CSV: {error}").into()),
         }
         let line = row.position().map_or(0, |at| line_of(text, at));
         if row.iter().all(<[u8]>::is_empty) {
@@ -153,19 +153,19 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
         }
         if row.as_slice().iter().any(|byte| b"\r\n".contains(byte)) {
             return Err(
-                format!("line {line}: a quote is not closed there, and would swallow the next rows").into()
+                format!("line {line}: a quote is not closed, so the field would include the following rows").into()
             );
         }
         let read = rate(&row, &columns, &headers, currency).and_then(|rate| {
             if rate.minimum > Money(0)
                 && unclear.and_then(|at| row.get(*at)).is_some_and(|field| !field.contains(&b'.'))
             {
-                let why = "may be seconds or money: say --map first_s=Minimum, or --map minimum=Minimum";
+                let why = "may be seconds or money; choose with --map first_s=Minimum or --map minimum=Minimum";
                 return Err((Column::Minimum, why.to_owned()));
             }
             match lines.insert(rate.prefix.clone(), line) {
                 Some(first) => {
-                    Err((Column::Prefix, format!("{} stands in line {first} already", rate.prefix)))
+                    Err((Column::Prefix, format!("{} is already on line {first}", rate.prefix)))
                 }
                 None => Ok(rate),
             }
@@ -182,7 +182,7 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
             }
         }
         if rates.len() > ROWS_MAX {
-            return Err(format!("it has more than {ROWS_MAX} rows").into());
+            return Err(format!("the file has more than {ROWS_MAX} rows").into());
         }
     }
     if bad_count > bad.len() {
@@ -195,12 +195,12 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
     let unread = unread.take(UNREAD_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
     match (bad.is_empty(), rates.is_empty()) {
         (false, _) => Err(BadTable(bad)),
-        (true, true) => Err("it has no rows".to_owned().into()),
+        (true, true) => Err("the file has no rows".to_owned().into()),
         (true, false) => Ok(PriceList { rates, unread }),
     }
 }
 
-/// In which line a record begins: its position is before the empty lines that it was found behind.
+/// The line on which a record starts. The reader's position is before any empty lines that precede the record.
 fn line_of(text: &[u8], at: &csv::Position) -> u64 {
     let rest = usize::try_from(at.byte()).ok().and_then(|start| text.get(start..)).unwrap_or_default();
     let empty = rest.iter().take_while(|byte| b"\r\n".contains(byte)).filter(|byte| **byte == b'\n');
@@ -215,7 +215,7 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
     let (mut columns, mut taken) = (BTreeMap::new(), Vec::new());
     for named in named {
         let (field, header) =
-            named.split_once('=').ok_or_else(|| format!("{named:?} is no pair such as per_minute=Rate"))?;
+            named.split_once('=').ok_or_else(|| format!("{named:?} is not a column mapping such as per_minute=Rate"))?;
         if field == IGNORED {
             taken.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
             continue;
@@ -223,10 +223,10 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
         let column = COLUMNS.iter().find(|(_, name, _)| *name == field).map(|(column, ..)| *column);
         let column = column.ok_or_else(|| {
             let all: Vec<&str> = COLUMNS.iter().map(|(_, name, _)| *name).collect();
-            format!("no column means {field}: it is one of {}", all.join(", "))
+            format!("cannot map a column to {field}; expected one of {}", all.join(", "))
         })?;
         let at = headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim()));
-        let at = at.ok_or_else(|| format!("no column is called {header:?}; there are: {there}"))?;
+        let at = at.ok_or_else(|| format!("no column is named {header:?}; found: {there}"))?;
         columns.insert(column, at);
         taken.push(at);
     }
@@ -241,7 +241,7 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
             [(at, _)] => drop(columns.insert(column, *at)),
             [(_, one), (_, other), ..] => {
                 return Err(format!(
-                    "{one:?} and {other:?} may both be the {field}: say which with {field}={one}"
+                    "{one:?} and {other:?} both match {field}; choose one with {field}={one}"
                 ));
             }
         }
@@ -250,7 +250,7 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
     for (column, field) in [(Column::Prefix, "prefix"), (Column::PerMinute, "per_minute")] {
         if !(columns.contains_key(&column) || column == Column::Prefix && is_split) {
             return Err(format!(
-                "no column is known as the {field}: say which with {field}=HEADER; there are: {there}"
+                "cannot find the {field} column; map it with {field}=HEADER; found: {there}"
             ));
         }
     }
@@ -265,28 +265,28 @@ fn rate(
 ) -> Result<Rate, (Column, String)> {
     let text = |column: Column| {
         let field = columns.get(&column).and_then(|at| row.get(*at)).unwrap_or_default();
-        std::str::from_utf8(field).map_err(|_| (column, "is no text".to_owned()))
+        std::str::from_utf8(field).map_err(|_| (column, "is not valid UTF-8".to_owned()))
     };
     let money = |column: Column| match text(column)? {
         "" => Ok(None),
         amount => match amount.parse::<Money>() {
             Ok(amount) if amount >= Money(0) => Ok(Some(amount)),
-            Ok(_) => Err((column, format!("{amount:?} is below zero"))),
+            Ok(_) => Err((column, format!("{amount:?} is negative"))),
             Err(error) => Err((column, error.to_string())),
         },
     };
     if row.len() > headers.len() {
-        return Err((Column::PerMinute, "there are more fields than columns: a decimal comma?".to_owned()));
+        return Err((Column::PerMinute, "the row has more fields than the header; check for a decimal comma".to_owned()));
     }
     if let Some((column, _)) = columns.iter().filter(|(_, at)| **at >= row.len()).min_by_key(|(_, at)| **at) {
-        return Err((*column, "is missing, the row ends before it: is the file cut off?".to_owned()));
+        return Err((*column, "is missing because the row is too short; the file may be truncated".to_owned()));
     }
     let said = text(Column::Currency)?;
     if !said.is_empty() && !said.eq_ignore_ascii_case(currency) {
-        return Err((Column::Currency, format!("{said:?} is another currency than the deck's, {currency}")));
+        return Err((Column::Currency, format!("{said:?} differs from the deck's currency, {currency}")));
     }
     if !text(Column::Since)?.is_empty() {
-        let why = "rows with times of their own are not taken: import those of one time, with --since and --map ignore=HEADER";
+        let why = "per-row dates are not supported; import each date's rows separately, with --since and --map ignore=HEADER";
         return Err((Column::Since, why.to_owned()));
     }
     let prefix = match text(Column::Prefix)? {
@@ -311,7 +311,7 @@ fn rate(
         "" => None,
         text => Some(
             serde_json::from_value(text.to_ascii_lowercase().into())
-                .map_err(|_| (Column::Class, format!("{text:?} is no class of numbers, such as mobile")))?,
+                .map_err(|_| (Column::Class, format!("{text:?} is not a number class such as mobile")))?,
         ),
     };
     Ok(Rate {
@@ -325,11 +325,11 @@ fn rate(
     })
 }
 
-/// `44`, `+44` and `0044` are the same, and `44 20` is `4420`.
+/// Normalises a prefix to E.164. `44`, `+44` and `0044` are the same, and `44 20` is `+4420`.
 fn prefix(text: &str) -> Result<String, String> {
     if is_list(text) {
         return Err(format!(
-            "{text:?} may be several prefixes: give each a row, or write one without blanks"
+            "{text:?} may be several prefixes; put each on its own row, or remove the spaces"
         ));
     }
     let digits: String = text.chars().filter(|c| *c != ' ').collect();
@@ -337,17 +337,18 @@ fn prefix(text: &str) -> Result<String, String> {
     let fits = (1..=15).contains(&digits.len())
         && digits.bytes().all(|b| b.is_ascii_digit())
         && !digits.starts_with('0');
-    if fits { Ok(format!("+{digits}")) } else { Err(format!("{text:?} is no prefix such as 4420")) }
+    if fits { Ok(format!("+{digits}")) } else { Err(format!("{text:?} is not a prefix such as 4420")) }
 }
 
-/// Such as `4420 4421`: what stands before the blank is too long for a country's code, or the next group begins alike.
+/// Detects several prefixes in one field, such as `4420 4421`: the first group is too long for a country code, or the
+/// next group starts with the same digits.
 fn is_list(text: &str) -> bool {
     let mut groups = text.split_whitespace().map(|group| group.trim_start_matches(['+', '0']));
     let Some((first, next)) = groups.next().zip(groups.next()) else { return false };
     first.len() > 3 || (first.len() == 3 && next.len() == 3 && first.get(..2) == next.get(..2))
 }
 
-/// `60/1`; `60` is `60/60`.
+/// Parses billing increments such as `60/1`. A single `60` means `60/60`.
 fn increments(text: &str) -> Result<Increments, String> {
     let pair = text.replace(['-', '+', ' '], "/");
     let pair = if pair.contains('/') { pair } else { format!("{pair}/{pair}") };
@@ -394,10 +395,10 @@ mod tests {
         for (text, told) in [
             ("code,rate,name\n44,1,\"UK\n447,9,mobile\n", "line 2: a quote is not closed"),
             ("code,rate,increment,connect\n44,1,60,\n33,0.1", "line 3, column increment: is missing"),
-            ("code,rate\n441-449,1\n", "is no prefix"),
+            ("code,rate\n441-449,1\n", "is not a prefix"),
             ("code,rate\n4420 4421,1\n", "may be several prefixes"),
             ("code,rate\n+447 448,1\n", "may be several prefixes"),
-            ("code,rate,currency\n44,1,USD\n", "another currency than the deck's, GBP"),
+            ("code,rate,currency\n44,1,USD\n", "differs from the deck's currency, GBP"),
             ("code,rate,Effective Date\n44,1,2027-01-01\n", "--since"),
         ] {
             let why = prices(text).unwrap_err();
@@ -423,8 +424,8 @@ mod tests {
         let lines: Vec<&str> = told.split("; ").collect();
         assert_eq!(lines.len(), 6, "{told}");
         assert!(lines[0].starts_with("line 4, column rate: \"0,02\" is no amount"), "{told}");
-        assert_eq!(lines[1], "line 5, column code: +44 stands in line 2 already");
-        assert_eq!(lines[2], "line 6, column code: \"04\" is no prefix such as 4420");
+        assert_eq!(lines[1], "line 5, column code: +44 is already on line 2");
+        assert_eq!(lines[2], "line 6, column code: \"04\" is not a prefix such as 4420");
         assert!(lines[3].starts_with("line 7") && lines[4] == "line 8, column rate: is empty", "{told}");
         let many: String = (0..NAMED_MAX + 30).map(|_| "x,y\n").collect();
         assert!(prices(&format!("code,rate\n{many}")).unwrap_err().ends_with("and 30 more rows"));
@@ -433,16 +434,16 @@ mod tests {
     #[test]
     fn what_can_not_be_told_is_asked_for() {
         for (text, told) in [
-            ("a,b\n1,2\n", "no column is known as the prefix"),
-            ("code,rate,price\n1,2,3\n", "may both be the per_minute"),
-            ("code,rate\n", "it has no rows"),
-            ("", "no column is known"),
+            ("a,b\n1,2\n", "cannot find the prefix column"),
+            ("code,rate,price\n1,2,3\n", "both match per_minute"),
+            ("code,rate\n", "the file has no rows"),
+            ("", "cannot find the prefix column"),
         ] {
             let why = prices(text).unwrap_err();
             assert!(why.contains(told), "{text}: {why}");
         }
         assert!(
-            read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("there are: a, b")
+            read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("found: a, b")
         );
         assert!(read(b"a,b\n", &["prize=a".into()], "GBP").is_err());
     }

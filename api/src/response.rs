@@ -1,14 +1,14 @@
-//! Answers that carry the log position which they show.
+//! Response types that report their Raft log position in the `X-Tandem-Applied` header.
 
 use axum::Json;
 use axum::http::{HeaderName, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 
-/// The header that names the log position of an answer.
+/// The header with the Raft log position that a response reflects.
 pub(crate) const APPLIED: HeaderName = HeaderName::from_static("x-tandem-applied");
 
-/// A JSON answer as of a log position.
+/// A JSON response that reflects the state at a Raft log position.
 #[derive(Debug)]
 pub(crate) struct Answer<T> {
     pub(crate) status: StatusCode,
@@ -17,12 +17,10 @@ pub(crate) struct Answer<T> {
 }
 
 impl<T> Answer<T> {
-    /// 200 with a body.
     pub(crate) fn ok(position: u64, body: T) -> Answer<T> {
         Answer { status: StatusCode::OK, position, body }
     }
 
-    /// 201 with a body.
     pub(crate) fn created(position: u64, body: T) -> Answer<T> {
         Answer { status: StatusCode::CREATED, position, body }
     }
@@ -34,7 +32,7 @@ impl<T: Serialize> IntoResponse for Answer<T> {
     }
 }
 
-/// 204: done, with nothing to show.
+/// A 204 No Content response.
 #[derive(Debug)]
 pub(crate) struct Gone {
     pub(crate) position: u64,

@@ -1,12 +1,13 @@
-//! Who may ask for what. One table says it; whose things somebody sees in a tenant is said by [`crate::session`].
+//! Role-based access control: the minimum role for each route. [`crate::session`] decides which tenants and extensions
+//! a token can see.
 
 use axum::http::Method;
 use tandem_state::config::UserRole::{self, Operator, Reseller, Supervisor, TenantAdmin, User};
 
 use crate::router::openapi;
 
-/// How a path begins, as the routes have it; who may read there at least; who may change something. The longest row that fits counts, and
-/// what fits to none is the operator's.
+/// Route prefix, minimum role to read, and minimum role to write. The longest matching prefix applies. A route that
+/// matches none is for operators only.
 const RIGHTS: [(&str, UserRole, UserRole); 20] = [
     ("/v1/tenants", Supervisor, Operator),
     ("/v1/tenants/{tenant}", Supervisor, TenantAdmin),
@@ -30,7 +31,7 @@ const RIGHTS: [(&str, UserRole, UserRole); 20] = [
     ("/v1/tenants/{tenant}/users", TenantAdmin, TenantAdmin),
 ];
 
-/// What stands in a tenant and is the operator's to give.
+/// Operations within a tenant that only operators may use.
 const GIVEN: [(Method, &str); 4] = [
     (Method::PUT, "/v1/tenants/{tenant}"),
     (Method::DELETE, "/v1/tenants/{tenant}"),
@@ -38,7 +39,7 @@ const GIVEN: [(Method, &str); 4] = [
     (Method::DELETE, "/v1/tenants/{tenant}/devices/{key}"),
 ];
 
-/// The least role for a request to a route.
+/// The minimum role for a method and route.
 pub(crate) fn needed(method: &Method, route: &str) -> UserRole {
     if GIVEN.iter().any(|(given, of)| given == method && *of == route) {
         return Operator;
@@ -51,7 +52,7 @@ pub(crate) fn needed(method: &Method, route: &str) -> UserRole {
         .map_or(Operator, |(_, reads, changes)| if is_read { *reads } else { *changes })
 }
 
-/// All that a role may ask for, such as `GET /v1/calls`: pages show what is there.
+/// Lists the operations that a role may use, such as `GET /v1/calls`. The console shows its pages accordingly.
 pub(crate) fn of(role: UserRole) -> Vec<String> {
     let operations = openapi().paths.paths.iter().flat_map(|(path, item)| {
         let known = [

@@ -1,4 +1,5 @@
-//! Which path leads to which handler; what is common to all of them; the OpenAPI document of exactly these routes.
+//! The route table, the middleware (metrics, panics, timeout, CORS), and the OpenAPI document that is generated from
+//! the routes.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -37,7 +38,7 @@ pub fn openapi() -> &'static OpenApi {
     &DOCUMENT
 }
 
-/// All routes with what is common to them.
+/// Builds the router with its middleware.
 pub(crate) fn router(api: Api) -> Router {
     let common = ServiceBuilder::new()
         .layer(axum::middleware::from_fn(crate::metrics::measure))
@@ -50,13 +51,13 @@ pub(crate) fn router(api: Api) -> Router {
         .0
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
-            Problem::method_not_allowed(format!("{method} is not possible here; Allow says what is"))
+            Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))
         })
         .layer(common)
         .with_state(api)
 }
 
-/// A page that one node served asks the others too.
+/// Allows CORS requests from the cluster's own nodes, because a console served by one node also calls the others.
 fn among_nodes(api: &Api) -> CorsLayer {
     let cluster = api.cluster.clone();
     let is_node = move |origin: &HeaderValue, _: &Parts| {
@@ -156,20 +157,22 @@ fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(health::metrics))
 }
 
-/// This document.
+/// Get the OpenAPI document
+///
+/// Returns this description of the API. No token is required.
 #[utoipa::path(get, path = "/v1/openapi.json", tag = "health", security(()),
-    responses((status = 200, description = "OpenAPI 3.1", content_type = "application/json")))]
+    responses((status = 200, description = "The OpenAPI 3.1 document", content_type = "application/json")))]
 async fn document() -> Response {
     axum::Json(openapi()).into_response()
 }
 
-/// Adds what all operations share: the token, and problems.
+/// Adds the API's description, the bearer token scheme, read-only fields, operation IDs and the default error response.
 fn described(mut document: OpenApi) -> OpenApi {
     document.info = InfoBuilder::new()
         .title("Tandem")
         .version(env!("CARGO_PKG_VERSION"))
         .description(Some(
-            "A multi-tenant telephone switch. Any node answers; X-Tandem-Applied names the log position.",
+            "A multi-tenant SIP softswitch. Use any node; X-Tandem-Applied gives a response's Raft log position.",
         ))
         .contact(Some(ContactBuilder::new().name(Some("The operator of this cluster")).build()))
         .build();
@@ -200,7 +203,7 @@ fn described(mut document: OpenApi) -> OpenApi {
     document.security = Some(vec![SecurityRequirement::new("token", Vec::<String>::new())]);
     let content = Content::new(Some(Ref::from_schema_name("Problem")));
     let problem =
-        ResponseBuilder::new().description("a problem").content("application/problem+json", content).build();
+        ResponseBuilder::new().description("An error, as RFC 9457 problem details").content("application/problem+json", content).build();
     for (path, item) in &mut document.paths.paths {
         let operations = [
             ("get", &mut item.get),
@@ -217,7 +220,7 @@ fn described(mut document: OpenApi) -> OpenApi {
                 if let RefOr::T(response) = response
                     && response.description.is_empty()
                 {
-                    response.description = "as asked".to_owned();
+                    response.description = "Success".to_owned();
                 }
             }
             operation.responses.responses.insert("default".to_owned(), problem.clone().into());
@@ -227,11 +230,11 @@ fn described(mut document: OpenApi) -> OpenApi {
 }
 
 async fn late(_: tower::BoxError) -> Problem {
-    Problem::timeout("the request was not answered in time; a change may still be made")
+    Problem::timeout("the request timed out; a change may still be applied")
 }
 
 fn panicked(_: Box<dyn std::any::Any + Send>) -> axum::response::Response {
     metrics::counter!("tandem_api_panics_total").increment(1);
-    tracing::error!("a handler of the API panicked");
+    tracing::error!("an API handler panicked");
     Problem::internal().into_response()
 }

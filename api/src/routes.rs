@@ -43,13 +43,13 @@ use tokio::sync::Semaphore;
 use crate::api::Api;
 use crate::problem::Problem;
 
-/// What every handler is given.
+/// The extractor for the shared [`Api`] state.
 pub(crate) type Shared = State<Api>;
 
-/// Reads of files under way at once. Others wait: there are as many as connections at most, and each has a deadline.
+/// Limits concurrent file reads. The waiters are bounded by the connection limit and the request timeout.
 static READS: Semaphore = Semaphore::const_new(4);
 
-/// Runs a read of files off the threads that serve connections and calls.
+/// Runs a file read on the blocking pool, off the threads that serve connections and calls.
 pub(crate) async fn blocking<T: Send + 'static>(
     read: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {

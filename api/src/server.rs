@@ -1,4 +1,4 @@
-//! The listener: bounded connections, slow clients cut off, an orderly end.
+//! The HTTP listener: connection limits, timeouts for slow clients, and graceful shutdown.
 
 use std::io;
 use std::time::Duration;
@@ -21,12 +21,12 @@ use crate::problem::Problem;
 use crate::router::router;
 use crate::tls::{Certificate, Spoken, spoken};
 
-/// At the end, connections get this long to finish.
+/// How long open connections may take to finish at shutdown.
 const GRACE: Duration = Duration::from_secs(3);
-/// After a failed accept (out of files), so as not to spin.
+/// Delay after a failed accept, such as for lack of file descriptors, to avoid a busy loop.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Serves the API until [`Api::stop`]: by HTTPS where there is a certificate, though plainly to this machine itself.
+/// Serves the API until [`Api::stop`]. With a certificate it requires HTTPS, except from this host.
 pub async fn serve(api: Api, listener: TcpListener, certificate: Option<Certificate>) {
     let doors = Doors::of(api.limits.connections_max);
     let service = router(api.clone());
@@ -49,7 +49,7 @@ pub async fn serve(api: Api, listener: TcpListener, certificate: Option<Certific
                 });
             }
             Err(error) => {
-                tracing::debug!(%error, "the API cannot accept a connection");
+                tracing::debug!(%error, "cannot accept an API connection");
                 tokio::time::sleep(PAUSE).await;
             }
         }
@@ -67,26 +67,26 @@ async fn connection(
     guest: Guest,
 ) {
     if let Err(error) = guard(&stream, api.limits.stream_stall) {
-        tracing::debug!(%error, "a connection's options could not be set");
+        tracing::debug!(%error, "cannot set the socket options of an API connection");
     }
     let spoken = spoken(stream, certificate.as_ref());
     match tokio::time::timeout(api.limits.head_timeout, spoken).await {
         Ok(Ok(Spoken::Secure(stream))) => answer(api, stream, router.layer(Extension(OverTls)), guest).await,
         Ok(Ok(Spoken::Plain(stream))) => answer(api, stream, router, guest).await,
         Ok(Ok(Spoken::InClear(stream))) => answer(api, stream, in_clear(), guest).await,
-        Ok(Err(error)) => tracing::debug!(%error, "a connection of the API did not come about"),
+        Ok(Err(error)) => tracing::debug!(%error, "cannot establish an API connection"),
         Err(_) => {}
     }
 }
 
-/// Of a request that came by HTTPS.
+/// A request extension that marks HTTPS requests.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OverTls;
 
-/// What all are told whose tokens could be read on the way.
+/// Rejects every plain HTTP request from another host, because its token would be exposed in transit.
 fn in_clear() -> Router {
     Router::new()
-        .fallback(async || Problem::bad_request("this address speaks HTTPS: write https:// before it"))
+        .fallback(async || Problem::bad_request("this port requires HTTPS; use an https:// URL"))
 }
 
 async fn answer(
@@ -112,11 +112,11 @@ async fn answer(
         }
     };
     if let Err(error) = ended {
-        tracing::debug!(%error, "a connection of the API ended badly");
+        tracing::debug!(%error, "an API connection ended with an error");
     }
 }
 
-/// Peers that vanish or stop reading are noticed by the kernel.
+/// Sets TCP keep-alive and the user timeout, so that the kernel detects peers that are dead or have stopped reading.
 fn guard(stream: &TcpStream, stall: Duration) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);

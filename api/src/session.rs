@@ -1,4 +1,5 @@
-//! Who asks, and the view of the state that the answer is made from.
+//! Bearer token authentication and tenant isolation. A [`Session`] holds a request's identity, and the view of the
+//! state that it reads.
 
 use std::sync::Arc;
 
@@ -16,36 +17,31 @@ use crate::response::Answer;
 use crate::rights;
 use crate::token;
 
-/// A request with a valid token, and a view as fresh as it asked for.
+/// An authenticated request, with a view of the requested consistency.
 #[derive(Debug, Clone)]
 pub(crate) struct Session {
-    /// The token's id.
     pub(crate) token_id: String,
-    /// For whom it speaks.
     pub(crate) who: Who,
-    /// What to answer from.
     pub(crate) view: Arc<State>,
 }
 
-/// For whom a token speaks.
+/// The identity and permissions behind a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Who {
-    /// What he may do.
     pub(crate) role: UserRole,
-    /// Whose he is: a tenant's, or the provider's.
+    /// The tenant that the identity belongs to, or the provider.
     pub(crate) owner: TenantId,
-    /// By which he logs in; empty for a program's token.
+    /// The user's login name. Empty if the token has no user.
     pub(crate) email: String,
-    /// His name.
     pub(crate) name: String,
-    /// His extension, if he has one.
+    /// Empty if there is none.
     pub(crate) extension: String,
-    /// The queues that he sees, if not all.
+    /// The queues that a supervisor may see. Empty means all.
     pub(crate) queues: Vec<String>,
 }
 
 impl Who {
-    /// As the state has it now: a role that is taken away is gone at once.
+    /// Resolves the identity from the current state, so that a role change takes effect at once.
     pub(crate) fn of(view: &State, owner: TenantId, token: &Token) -> Who {
         let user = view.find::<User>(owner, &token.user);
         let role = match (user, token.role) {
@@ -72,64 +68,64 @@ impl Who {
         }
     }
 
-    /// Whether a queue of his tenant is one that he looks after.
+    /// Whether the identity may see this queue of its tenant.
     pub(crate) fn sees_queue(&self, name: &str) -> bool {
         self.queues.is_empty() || self.queues.iter().any(|own| own == name)
     }
 }
 
 impl Session {
-    /// On whose authority commands are proposed: a person's, by the address that he logs in with, or a token's.
+    /// The principal for proposed commands: the user's e-mail address, or else the token ID.
     pub(crate) fn principal(&self) -> Principal {
         let email = Some(&self.who.email).filter(|email| !email.is_empty());
         Principal::Token(email.unwrap_or(&self.token_id).clone())
     }
 
-    /// Goes on for operators only.
     pub(crate) fn operator(&self) -> Result<(), Problem> {
-        if self.is_operator() { Ok(()) } else { Err(Problem::forbidden("this needs an operator's token")) }
+        if self.is_operator() { Ok(()) } else { Err(Problem::forbidden("this operation requires an operator token")) }
     }
 
-    /// Goes on for who sells to this tenant: the operator, or its reseller.
+    /// Fails with 403 unless the token belongs to an operator or to this tenant's reseller.
     pub(crate) fn seller(&self, to: TenantId) -> Result<(), Problem> {
         if self.is_operator() || self.sells(to) {
             return Ok(());
         }
-        Err(Problem::forbidden("this needs an operator's token, or that of the tenant's reseller"))
+        Err(Problem::forbidden("this operation requires an operator token, or a token of the tenant's reseller"))
     }
 
-    /// What somebody logs in by he changes where he is asked for the present password: a session that was stolen is not enough for that.
+    /// Fails with 403 if `email` is the session's own user. Users change their own credentials only on routes that ask
+    /// for the current password, so that a stolen session is not enough.
     pub(crate) fn is_not_his(&self, email: &str) -> Result<(), Problem> {
         match self.who.email.eq_ignore_ascii_case(email) {
             true => Err(Problem::forbidden(
-                "your own login is changed at /v1/session/password and /v1/session/second-factor",
+                "change your own credentials at /v1/session/password and /v1/session/second-factor",
             )),
             false => Ok(()),
         }
     }
 
-    /// How long the body of a request of this token may be.
+    /// The maximum request body size for this token.
     pub(crate) fn body_bytes_max(&self, limits: &Limits) -> usize {
         if self.is_operator() { limits.operator_body_bytes_max } else { limits.body_bytes_max }
     }
 
-    /// A tenant by name, if the token may see it: for others it doesn't exist.
+    /// Finds a tenant by name. A tenant that the token may not see gets 404.
     pub(crate) fn tenant(&self, name: &str) -> Result<(TenantId, &Tenant), Problem> {
         let found = self.view.tenant_by_name(name).filter(|(id, _)| self.sees(*id));
         found.ok_or_else(|| Problem::not_found(format!("no tenant {name}")))
     }
 
-    /// Whether the token may see a tenant's things.
+    /// Whether the token may see a tenant's resources.
     pub(crate) fn sees(&self, tenant: TenantId) -> bool {
         self.is_operator() || self.who.owner == tenant || self.sells(tenant)
     }
 
-    /// In his tenant a user sees what is about his own extension, and nothing else.
+    /// The only extension whose data the role `user` may see. `None` for higher roles.
     pub(crate) fn only(&self) -> Option<&str> {
         (self.who.role == UserRole::User).then_some(&self.who.extension)
     }
 
-    /// Whether somebody serves a queue that he sees.
+    /// Whether the extension is an agent of a queue that the token may see.
     pub(crate) fn sees_agent(&self, tenant: TenantId, extension: &str) -> bool {
         let mut queues = self.view.all_of::<Queue>(tenant).filter(|queue| self.who.sees_queue(&queue.name));
         self.who.queues.is_empty() || queues.any(|queue| queue.is_served_by(extension))
@@ -143,7 +139,7 @@ impl Session {
         self.who.role == UserRole::Operator
     }
 
-    /// An answer made from this view.
+    /// A 200 response at this view's log position.
     pub(crate) fn answer<T>(&self, body: T) -> Answer<T> {
         Answer::ok(self.view.position, body)
     }
@@ -161,21 +157,21 @@ impl FromRequestParts<Api> for Session {
         freshness.wait(api).await?;
         let view = api.cluster.view();
         let (owner, token) = token::find(&view, secret)
-            .ok_or_else(|| Problem::unauthorized("the token is not known (any more)"))?;
+            .ok_or_else(|| Problem::unauthorized("the token is unknown, expired or revoked"))?;
         if token.once && !token.device.is_empty() {
             return Err(Problem::forbidden(
-                "this is a desk phone's: it gets its settings by that, and nothing else",
+                "this is a provisioning token; it can only fetch a desk phone's configuration",
             ));
         }
         if token.once {
-            return Err(Problem::forbidden("this is a link's token: it opens a session at POST /v1/session"));
+            return Err(Problem::forbidden("this is a login link's token; use it to open a session with POST /v1/session"));
         }
         let who = Who::of(&view, owner, token);
         let route = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
         let needed = rights::needed(&parts.method, route);
         if who.role < needed {
             return Err(Problem::forbidden(format!(
-                "this needs the role {needed}, and yours is {}",
+                "this operation requires the role {needed}; your role is {}",
                 who.role
             )));
         }
@@ -189,11 +185,11 @@ impl FromRequestParts<Api> for Session {
 
 pub(crate) fn bearer(parts: &Parts) -> Result<&str, Problem> {
     let value = parts.headers.get(header::AUTHORIZATION);
-    let value = value.ok_or_else(|| Problem::unauthorized("send Authorization: Bearer TOKEN"))?;
+    let value = value.ok_or_else(|| Problem::unauthorized("send the header Authorization: Bearer TOKEN"))?;
     let (scheme, secret) = value.to_str().ok().and_then(|text| text.split_once(' ')).unwrap_or_default();
     if scheme.eq_ignore_ascii_case("bearer") && !secret.trim().is_empty() {
         Ok(secret.trim())
     } else {
-        Err(Problem::unauthorized("send Authorization: Bearer TOKEN"))
+        Err(Problem::unauthorized("send the header Authorization: Bearer TOKEN"))
     }
 }

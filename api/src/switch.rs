@@ -1,4 +1,4 @@
-//! What the API asks of the running switch: the things that the replicated state alone can't answer.
+//! The API's interface to call control, for operations and data that the replicated state alone cannot provide.
 
 use std::future::Future;
 use std::net::IpAddr;
@@ -11,100 +11,93 @@ use tokio_rustls::server::TlsStream;
 
 use crate::views::ExplainedView;
 
-/// A hang-up under way.
+/// The result of [`Switch::hangup`].
 pub type HangupFuture<'a> = Pin<Box<dyn Future<Output = Result<(), HangupError>> + Send + 'a>>;
 
-/// What is known of bindings, being asked for; it may be shorter than what was asked.
+/// The result of [`Switch::binding_statuses`]. It may have fewer entries than were requested.
 pub type BindingsFuture<'a> = Pin<Box<dyn Future<Output = Vec<Option<BindingStatus>>> + Send + 'a>>;
 
-/// What the node that holds a binding's flow knows of it.
+/// A binding's live status, from its flow node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BindingStatus {
-    /// When it ends unless it is refreshed.
+    /// When the binding expires unless it is refreshed.
     pub expires: ClusterTime,
-    /// Its phone did not answer when it was last asked.
+    /// The phone did not answer the last OPTIONS ping.
     pub unreachable: bool,
 }
 
-/// Why a call was not hung up.
+/// Why a hang-up failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum HangupError {
     /// No such call, or it has ended.
     NotFound,
-    /// Its owner doesn't answer.
+    /// The call's owner node does not respond.
     Unreachable(String),
-    /// Too much is under way.
     Overloaded,
-    /// Its owner refused.
+    /// The call's owner node refused the request.
     Refused(String),
 }
 
-/// The running switch as the API sees it. Nothing here may block.
+/// The node's call control, as the API uses it. No method may block.
 pub trait Switch: Send + Sync {
-    /// Ends a call, wherever its owner is; done when the owner has taken the order.
+    /// Hangs up a call on any node. Completes when the owner node has accepted the request.
     fn hangup(&self, call: CallId, by: Principal) -> HangupFuture<'_>;
 
-    /// `Ok` while this node may take calls, else why not.
+    /// `Ok` if this node can take calls, or else the reason.
     fn readiness(&self) -> Result<(), String>;
 
-    /// What is known of bindings where they are held, in their order, as far as it can be had in a moment.
+    /// Fetches the bindings' statuses from their flow nodes, in the same order. Waits only briefly for them.
     fn held(&self, bindings: Vec<Binding>) -> BindingsFuture<'_>;
 
-    /// The last SIP messages of all nodes that belong to this, in the order of time.
+    /// Collects the recent SIP messages that match from all nodes, in chronological order.
     fn trace(&self, wanted: TraceWanted) -> TraceFuture<'_>;
 
-    /// What would become of a call by an extension of a tenant; `None`: this node takes no calls.
+    /// Explains how a call from a tenant's extension would be routed. `None` if this node does not handle calls.
     fn explain(&self, tenant: TenantId, from: &str, to: &str) -> Option<ExplainedView>;
 
-    /// What a call costs by the price lists of now: its tenant, and whoever resells to him. `None`: there is no price any more.
+    /// Rates a CDR with the current rate decks, for the tenant and its reseller. `None` if the number has no rate.
     fn rate_anew(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>>;
 
-    /// Takes over the WebSocket of a phone.
+    /// Hands a phone's WebSocket over to the SIP transport.
     fn serve_phone(&self, socket: PhoneSocket);
 
-    /// Brings gauges up to date, just before they are read.
+    /// Updates the gauges before a scrape.
     fn refresh_gauges(&self);
 }
 
-/// A WebSocket whose handshake is done, with what came right behind that.
+/// A WebSocket after its handshake, with any bytes that were read beyond the handshake.
 #[derive(Debug)]
 pub enum PhoneSocket {
-    /// Over TCP.
     Plain(TcpStream, Vec<u8>),
-    /// Over TLS.
     Secure(Box<TlsStream<TcpStream>>, Vec<u8>),
 }
 
-/// Whose SIP messages are looked for.
+/// Selects the SIP messages of a trace.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TraceWanted {
-    /// A call's.
     pub call: Option<CallId>,
-    /// Those of who calls, is called or registers under this number.
+    /// The number of a caller, a callee or a registering extension.
     pub number: Option<String>,
-    /// Those of phones at this host.
+    /// The IP address of a phone.
     pub host: Option<IpAddr>,
 }
 
-/// A SIP message as it passed a node.
+/// A SIP message that a node sent or received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TracedMessage {
-    /// When.
     pub at: ClusterTime,
-    /// Which node.
     pub node: NodeId,
-    /// It left the node.
+    /// `true` if the node sent the message, and `false` if it received it.
     pub is_sent: bool,
-    /// By which way.
     pub flow: Flow,
-    /// The whole of it, without secrets.
+    /// The full message, with credentials masked.
     pub text: String,
 }
 
-/// What comes of [`Switch::trace`].
+/// The result of [`Switch::trace`].
 pub type TraceFuture<'a> = Pin<Box<dyn Future<Output = Vec<TracedMessage>> + Send + 'a>>;
 
-/// A node without a switch: it has no calls, and takes none.
+/// The [`Switch`] of a node without call control. It has no calls and accepts none.
 #[derive(Debug, Clone, Copy)]
 pub struct NoSwitch;
 
@@ -114,7 +107,7 @@ impl Switch for NoSwitch {
     }
 
     fn readiness(&self) -> Result<(), String> {
-        Err("this node takes no calls".to_owned())
+        Err("this node does not handle calls".to_owned())
     }
 
     fn held(&self, _bindings: Vec<Binding>) -> BindingsFuture<'_> {

@@ -1,14 +1,14 @@
-//! Times as text: RFC 3339 in UTC with milliseconds.
+//! Formats and parses RFC 3339 timestamps.
 
 use jiff::Timestamp;
 use tandem_state::ClusterTime;
 
-/// A time as RFC 3339 in UTC, such as `2026-11-22T13:16:22.000Z`.
+/// Formats a time in UTC with milliseconds, such as `2026-11-22T13:16:22.000Z`.
 pub fn rfc3339(time: ClusterTime) -> String {
     time.rfc3339()
 }
 
-/// A time from RFC 3339; `None` when it is none, or before 1970.
+/// Parses an RFC 3339 time. `None` if it is invalid or before 1970.
 pub fn parse_rfc3339(text: &str) -> Option<ClusterTime> {
     let stamp: Timestamp = text.parse().ok()?;
     u64::try_from(stamp.as_millisecond()).ok().map(ClusterTime)

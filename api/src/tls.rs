@@ -1,5 +1,4 @@
-//! What is spoken on a connection: HTTPS where the node has a certificate of its own, plain HTTP where it has none, and for who asks on
-//! the machine itself.
+//! Detects TLS or plain HTTP on the API port. A node with a certificate accepts plain HTTP only from its own host.
 
 use std::io;
 use std::net::SocketAddr;
@@ -11,23 +10,23 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-/// How the node answers who wants TLS: each new connection takes what is there then.
+/// The node's TLS configuration, which can be swapped at run time. Each new connection uses the current one.
 pub type Certificate = Arc<ArcSwapOption<ServerConfig>>;
 
-/// A connection whose language is known.
+/// A connection whose protocol has been detected.
 pub(crate) enum Spoken {
     /// HTTPS.
     Secure(Box<TlsStream<TcpStream>>),
-    /// HTTP.
+    /// Plain HTTP that is allowed: the node has no certificate, or the client is on this host.
     Plain(TcpStream),
-    /// HTTP, from another machine, where everybody on the way would read the token.
+    /// Plain HTTP from another host although the node has a certificate. It is rejected, because it exposes the token.
     InClear(TcpStream),
 }
 
-/// The first octet of who wants TLS (RFC 8446 section 5.1: a record of a handshake).
+/// The first byte of a TLS connection: the record type `handshake` (RFC 8446 section 5.1).
 const HANDSHAKE: u8 = 22;
 
-/// Waits for the first octet, and for the handshake if it begins one.
+/// Peeks at the first byte, and completes the TLS handshake if one starts.
 pub(crate) async fn spoken(stream: TcpStream, with: Option<&Certificate>) -> io::Result<Spoken> {
     let Some(config) = with.and_then(|certificate| certificate.load_full()) else {
         return Ok(Spoken::Plain(stream));

@@ -1,17 +1,17 @@
-//! API tokens: 256 random bits, shown once, kept as SHA-256.
+//! API tokens: 256 random bits, shown once and stored as a SHA-256 hash.
 
 use sha2::{Digest, Sha256};
 use tandem_state::config::Token;
 use tandem_state::{ClusterTime, State, TenantId};
 
-/// What every token begins with, so that scanners for leaked secrets can find them.
+/// The prefix of every token, so that secret scanners can find leaked ones.
 const PREFIX: &str = "tandem_";
 
-/// The system gave no random bytes.
+/// The system's random number generator failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NoRandomness;
 
-/// A fresh token's secret, and what the state keeps. The secret is in no log: whoever asked for it must keep it.
+/// Generates a token, and returns its secret and the record to store. The secret is never stored or logged.
 pub fn generate(id: String, created: ClusterTime) -> Result<(String, Token), NoRandomness> {
     let mut bits = [0_u8; 32];
     getrandom::fill(&mut bits).map_err(|_| NoRandomness)?;
@@ -20,24 +20,24 @@ pub fn generate(id: String, created: ClusterTime) -> Result<(String, Token), NoR
     Ok((secret, token))
 }
 
-/// Random digits for an id that nobody chose.
+/// Generates a random token ID.
 pub fn random_id() -> Result<String, NoRandomness> {
     let mut bits = [0_u8; 6];
     getrandom::fill(&mut bits).map_err(|_| NoRandomness)?;
     Ok(format!("tok-{}", hex(&bits)))
 }
 
-/// What the state keeps of a token.
+/// The stored hash of a token's secret.
 pub fn hash(secret: &str) -> [u8; 32] {
     Sha256::digest(secret.as_bytes()).into()
 }
 
-/// A presented token, with its owner. It is looked for by its hash: how long that takes tells nothing of what would be right.
+/// Finds an unexpired token and its owner. The lookup is by hash, so its timing reveals nothing about valid secrets.
 pub(crate) fn find<'a>(state: &'a State, secret: &str) -> Option<(TenantId, &'a Token)> {
     state.token_by_hash(&hash(secret)).filter(|(_, token)| token.is_good(state.time))
 }
 
-/// Lower-case hexadecimal digits.
+/// Encodes bytes as lower-case hexadecimal.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }

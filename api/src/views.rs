@@ -1,4 +1,5 @@
-//! The JSON shapes, with their conversion from the state's records. Names come from the published interface.
+//! The API's JSON response types, and their conversion from the state's records. Field names are part of the public
+//! API.
 
 mod account;
 mod audit;
@@ -43,7 +44,7 @@ pub use voicemail::MessageView;
 pub(crate) use tandem_billing::cdr::word;
 use tandem_state::{NodeId, Principal, State, TenantId};
 
-/// A tenant's name; one that was removed is shown by its number.
+/// A tenant's name, or its numeric ID if it was deleted.
 pub(crate) fn tenant_name(state: &State, id: TenantId) -> String {
     state.tenant_name(id)
 }
@@ -53,11 +54,11 @@ pub(crate) fn node_name(state: &State, id: NodeId) -> String {
     state.node_name(id)
 }
 
-/// Who did something: `node:<name>`, `token:<id>` or `user:<email>`.
+/// Formats a principal as `node:<name>`, `token:<id>` or `user:<email>`.
 pub(crate) fn principal(state: &State, principal: &Principal) -> String {
     match principal {
         Principal::Node(id) => format!("node:{}", node_name(state, *id)),
-        // A person is known by his address.
+        // A user's principal is the e-mail address.
         Principal::Token(email) if email.contains('@') => format!("user:{email}"),
         Principal::Token(id) => format!("token:{id}"),
     }

@@ -1,4 +1,4 @@
-//! The event stream: each event once and in order, over reconnects too.
+//! Tests that the event stream (SSE) delivers each event once and in order, also across reconnects.
 
 mod node;
 
@@ -25,7 +25,7 @@ async fn a_stream_goes_on_where_it_was_left_without_gap_or_double() {
     }
     assert!(all.iter().all(|sent| sent.event == "tenant.changed" && sent.data["tenant"] == "acme"));
     assert!(all.iter().all(|sent| sent.data["id"] == sent.id.as_str()));
-    // Left after the third, resumed while more comes.
+    // Resume after the third event, while more events occur.
     let mut resumed = node.stream("/v1/events", &node.operator, Some(&all[2].id)).await;
     for number in 510..520 {
         touch(&node, "acme", number).await;

@@ -1,4 +1,4 @@
-//! The API over real connections, in front of a real single-node cluster.
+//! Tests the HTTP API over real connections, against a real single-node cluster.
 
 mod node;
 
@@ -66,7 +66,7 @@ async fn without_a_valid_token_nothing_is_told() {
         assert_eq!(node.ask("GET", path, "", None, &[]).await.status, 200, "{path}");
     }
     let reply = node.ask("GET", "/readyz", "", None, &[]).await;
-    assert_eq!((reply.status, reply.header("retry-after")), (503, Some("2")), "no switch, so not ready");
+    assert_eq!((reply.status, reply.header("retry-after")), (503, Some("2")), "a node without call control is not ready");
     node.stop().await;
 }
 
@@ -86,7 +86,7 @@ async fn a_file_is_applied_once_and_exported_without_passwords() {
     assert!(!exported.text.contains("very-secret"));
     assert_eq!(exported.body["tenants"][0]["extensions"][1]["number"], "102");
     let back = node.ask("POST", "/v1/config?prune=true", &operator, Some(&exported.body), &[]).await;
-    assert_eq!(back.body["changes"], json!([]), "an export applied changes nothing");
+    assert_eq!(back.body["changes"], json!([]), "applying an export changes nothing");
     let pruned = json!({"tenants": [{"name": "acme"}]});
     let pruned = node.ask("POST", "/v1/config?prune=true", &operator, Some(&pruned), &[]).await;
     assert_eq!(pruned.body["changes"], json!(["- tenant globex (1 extension, 1 number)"]));
@@ -113,7 +113,7 @@ async fn tenants_extensions_and_numbers_are_made_changed_and_removed() {
     assert_eq!(put("/v1/tenants/other", json!({"domain": "not a host"})).await.status, 422);
 
     let path = "/v1/tenants/initech/extensions/7";
-    assert_eq!(put(path, json!({"name": "Peter"})).await.status, 422, "a new one needs a password");
+    assert_eq!(put(path, json!({"name": "Peter"})).await.status, 422, "a new extension needs a password");
     let made = put(path, json!({"name": "Peter", "password": "a-long-one-please"})).await;
     assert_eq!(
         made.body,
@@ -127,21 +127,21 @@ async fn tenants_extensions_and_numbers_are_made_changed_and_removed() {
     };
     let before = secret(&node);
     assert_eq!(put(path, json!({"name": "Pete"})).await.body["name"], "Pete");
-    assert_eq!(secret(&node), before, "without a password it keeps its own");
+    assert_eq!(secret(&node), before, "an omitted password is kept");
     assert_eq!(put(path, json!({"number": "8"})).await.status, 422);
     for place in [path, "/v1/tenants/initech"] {
-        assert_eq!(put(place, node.get(place).await.body).await.status, 200, "what was read can be written");
+        assert_eq!(put(place, node.get(place).await.body).await.status, 200, "a GET response is a valid PUT body");
     }
-    assert_eq!(put(path, json!({"password": ""})).await.status, 422, "no password is not a password");
-    assert_eq!(put(path, json!(["7", "Peter"])).await.status, 400, "a list is no object");
+    assert_eq!(put(path, json!({"password": ""})).await.status, 422, "an empty password is refused");
+    assert_eq!(put(path, json!(["7", "Peter"])).await.status, 400, "an array is not an object");
     let long = put(path, json!({"x".repeat(10_000): 1})).await;
-    assert!(long.status == 422 && long.text.len() < 1000, "what was sent is not repeated whole");
+    assert!(long.status == 422 && long.text.len() < 1000, "the error truncates the input");
 
     let number = "/v1/tenants/initech/numbers/+443";
     assert_eq!(put(number, json!({"to": {"extension": "7"}})).await.status, 200);
     assert_eq!(node.get(number).await.body, json!({"number": "+443", "to": {"extension": "7"}}));
     let taken = put("/v1/tenants/initech/numbers/+441", json!({"to": {"extension": "7"}})).await;
-    assert_eq!(taken.status, 409, "it is acme's");
+    assert_eq!(taken.status, 409, "the number belongs to acme");
 
     assert_eq!([delete(number).await, delete(number).await], [204, 404]);
     assert_eq!([delete(path).await, delete(path).await], [204, 404]);
@@ -173,15 +173,15 @@ async fn a_device_has_a_secret_that_only_the_export_tells_and_holds_its_extensio
     let tenant = node.tenant_token("acme").await;
     let stock = json!({"vendor": "yealink", "model": "t54w"});
     assert_eq!(node.ask("PUT", path, &tenant, Some(&stock), &[]).await.body["extension"], json!(null));
-    assert_eq!(secret().await, first, "it stays");
+    assert_eq!(secret().await, first, "the secret is kept");
     let other = "/v1/tenants/acme/devices/001565aabbcd";
     assert_eq!(
         node.ask("PUT", other, &tenant, Some(&stock), &[]).await.status,
         403,
-        "an operator hands them out"
+        "only operators add devices"
     );
     let taken = "/v1/tenants/globex/devices/001565aabbcc";
-    assert_eq!(node.ask("PUT", taken, &operator, Some(&stock), &[]).await.status, 409, "it is acme's");
+    assert_eq!(node.ask("PUT", taken, &operator, Some(&stock), &[]).await.status, 409, "the device belongs to acme");
     assert_eq!(node.ask("DELETE", path, &operator, None, &[]).await.status, 204);
     node.stop().await;
 }
@@ -202,7 +202,7 @@ async fn a_trunk_is_the_providers_and_keeps_its_password_to_itself() {
     assert_eq!(node.ask("PUT", "/v1/trunks/carrier-a", &operator, Some(&again), &[]).await.status, 200);
     assert!(!node.get("/v1/config").await.text.contains("topsecret"));
     let exported = node.get("/v1/config?with_secrets=true").await.body;
-    assert_eq!(exported["trunks"][0]["auth"]["password"], "topsecret", "it stays until another is given");
+    assert_eq!(exported["trunks"][0]["auth"]["password"], "topsecret", "an omitted password is kept");
 
     let odd = json!({"proxy": "sip:other.example;transport=smoke"});
     let refused = node.ask("PUT", "/v1/trunks/odd", &operator, Some(&odd), &[]).await;
@@ -227,7 +227,7 @@ async fn a_file_of_many_extensions_is_written_in_parts_and_its_export_changes_no
     let before = node.cluster.view().config.extensions.len();
     let refused = node.ask("POST", "/v1/config", &operator, Some(&file("no number")), &[]).await;
     assert_eq!(refused.status, 422, "{}", refused.text);
-    assert_eq!(node.cluster.view().config.extensions.len(), before, "all of it or none");
+    assert_eq!(node.cluster.view().config.extensions.len(), before, "an invalid file changes nothing");
     let key = [("idempotency-key", "k-1")];
     let refused = node.ask("POST", "/v1/config", &operator, Some(&file("30000")), &key).await;
     assert_eq!((refused.status, &refused.body["field"]), (400, &json!("Idempotency-Key")));
@@ -326,7 +326,7 @@ async fn tokens_are_shown_once_and_refused_when_removed() {
     }
     assert!((400..500).contains(&node.ask("POST", "/v1/tokens", &operator, None, &[]).await.status));
     assert_eq!(node.get("/v1/tokens").await.body["items"].as_array().unwrap().len(), 2, "admin and t1");
-    assert_eq!(node.ask("DELETE", "/v1/tokens/admin", &operator, None, &[]).await.status, 409, "not itself");
+    assert_eq!(node.ask("DELETE", "/v1/tokens/admin", &operator, None, &[]).await.status, 409, "a token cannot revoke itself");
     assert_eq!(node.ask("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 204);
     assert_eq!(node.ask("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 404);
     assert_eq!(node.ask("GET", "/v1/tenants/acme", &secret, None, &[]).await.status, 401);
@@ -370,7 +370,7 @@ async fn the_description_is_openapi_3_1_and_names_every_scheme() {
     let operations = document["paths"].as_object().unwrap().values();
     let operations: Vec<&Value> = operations.flat_map(|path| path.as_object().unwrap().values()).collect();
     let ids: BTreeSet<&str> = operations.iter().map(|one| one["operationId"].as_str().unwrap()).collect();
-    assert_eq!(ids.len(), operations.len(), "each has a name of its own");
+    assert_eq!(ids.len(), operations.len(), "operation IDs are unique");
     let mut responses = operations.iter().flat_map(|one| one["responses"].as_object().unwrap().values());
     assert!(responses.all(|one| one["description"].is_string()));
     assert_eq!(document["components"]["securitySchemes"]["token"]["scheme"], "bearer");
@@ -379,13 +379,13 @@ async fn the_description_is_openapi_3_1_and_names_every_scheme() {
     {
         assert!(
             document["components"]["schemas"].get(name).is_some(),
-            "{name} is referred to, not described"
+            "{name} is referenced but not defined"
         );
     }
     node.stop().await;
 }
 
-/// A CDR of a call that this cluster never saw, in the text form of the API.
+/// A CDR of a call that this cluster never handled, encoded for the salvage route.
 fn lost_cdr(tenant: TenantId) -> String {
     let call = CallId(7);
     tandem_cluster::cdr_to_text(&Cdr {

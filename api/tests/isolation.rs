@@ -1,4 +1,4 @@
-//! Every role walks every described path: it learns nothing of another tenant, changes nothing there, and does in its own what it may.
+//! Tests tenant isolation and role-based access control: every role calls every route of the OpenAPI document.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod node;
@@ -6,14 +6,13 @@ mod node;
 use node::Node;
 use serde_json::{Value, json};
 
-/// What may be asked without a token (phones prove themselves by SIP, and people at the console by theirs), and what shows a tenant's token
-/// only its own.
+/// Routes that need no token (`/sip` uses SIP digest authentication), and the tenant list, which is filtered by token.
 const OPEN: [&str; 6] = ["/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
 
-/// Roles that tokens of a tenant can have, the least first.
+/// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];
 
-/// A token of this tenant for each of them.
+/// Creates a token of this tenant for each role.
 async fn tokens(node: &Node, tenant: &str) -> Vec<String> {
     let mut made = Vec::new();
     for role in ROLES {
@@ -28,7 +27,7 @@ async fn tokens(node: &Node, tenant: &str) -> Vec<String> {
     made
 }
 
-/// Each path with its methods, as the OpenAPI document has them.
+/// The path and method of each protected operation in the OpenAPI document.
 fn described(document: &Value) -> Vec<(String, String)> {
     let paths = document["paths"].as_object().unwrap().iter().filter(|(path, _)| {
         !OPEN.contains(&path.as_str()) && !path.starts_with("/v1/session") && !path.starts_with("/provision")
@@ -49,7 +48,7 @@ async fn status(node: &Node, method: &str, path: &str, tenant: &str, token: &str
     let asked = path.replace("{tenant}", tenant).replace("{number}", "101").replace("{id}", &"0".repeat(32));
     let body = body_for(path);
     let body = if method == "get" || method == "delete" { None } else { Some(&body) };
-    // A stream that is begun wrongly ends at once.
+    // An invalid event ID makes a stream request return at once.
     let headers: &[(&str, &str)] = if path.ends_with("/events") { &[("last-event-id", "none")] } else { &[] };
     let reply = node.ask(&method.to_uppercase(), &asked, token, body, headers).await;
     (reply.status, reply.text)
@@ -76,7 +75,7 @@ async fn nobody_sees_another_tenant_on_any_path() {
     node.stop().await;
 }
 
-/// `TANDEM_REWRITE=1` writes the table anew, to be read in the diff.
+/// Run with `TANDEM_REWRITE=1` to regenerate `rights.txt`, and review its diff.
 #[tokio::test(flavor = "multi_thread")]
 async fn each_role_may_do_in_its_tenant_what_rights_txt_says() {
     let node = Node::with_tenants().await;
@@ -160,7 +159,7 @@ async fn a_reseller_cares_for_the_tenants_that_he_sells_to() {
     assert_eq!(put("/v1/tenants/acme", token, json!({"domain": "acme.example"})).await.status, 403);
     let entry = body_for("/v1/tenants/{tenant}/ledger");
     let own = node.ask("POST", "/v1/tenants/globex/ledger", token, Some(&entry), &[]).await;
-    assert_eq!(own.status, 403, "his own account is the provider's matter: {}", own.text);
+    assert_eq!(own.status, 403, "a reseller cannot top up its own account: {}", own.text);
     assert_ne!(node.ask("POST", "/v1/tenants/acme/ledger", token, Some(&entry), &[]).await.status, 403);
     let gone = node.ask("DELETE", "/v1/tenants/globex", &node.operator, None, &[]).await;
     assert!(gone.text.contains("reseller"), "{}", gone.text);

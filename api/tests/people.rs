@@ -1,4 +1,4 @@
-//! People log in: by a password, a second factor, a link.
+//! Tests console login: passwords, back-off after failed logins, two-factor authentication (TOTP) and login links.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod node;
@@ -12,7 +12,7 @@ async fn log_in(node: &Node, body: Value, headers: &[(&str, &str)]) -> Reply {
     node.ask("POST", "/v1/session", "", Some(&body), headers).await
 }
 
-/// A tenant's supervisor with a phone.
+/// Starts a node with the user Ann, a supervisor who has an extension.
 async fn with_ann() -> Node {
     let node = Node::with_tenants().await;
     let ann = json!({"name": "Ann", "role": "supervisor", "extension": "101", "password": PASSWORD});
@@ -34,7 +34,7 @@ async fn a_password_opens_a_session_that_ends_when_it_is_changed() {
     let token = session.body["token"].as_str().unwrap();
     assert_eq!(node.ask("GET", "/v1/tenants/acme/calls", token, None, &[]).await.status, 200);
     assert_eq!(node.ask("GET", "/v1/tenants/acme/account", token, None, &[]).await.status, 403);
-    // What is done by a person bears his name.
+    // The audit log names the user behind a change.
     let hook = json!({"present": "wrong", "password": "another-long-one"});
     assert_eq!(node.ask("PUT", "/v1/session/password", token, Some(&hook), &[]).await.status, 422);
     let change = json!({"present": PASSWORD, "password": "another-long-one"});
@@ -43,7 +43,7 @@ async fn a_password_opens_a_session_that_ends_when_it_is_changed() {
     assert!(audit.text.contains("user:ann@acme.example"), "{}", audit.text);
     assert_eq!(node.ask("GET", "/v1/session", token, None, &[]).await.status, 401);
     assert_eq!(log_in(&node, right, &[]).await.status, 401);
-    // A role that is taken away is gone at once.
+    // A role change takes effect at once.
     let now = log_in(&node, json!({"email": "ann@acme.example", "password": "another-long-one"}), &[]).await;
     let token = now.body["token"].as_str().unwrap();
     let less = json!({"role": "user", "extension": "101"});
@@ -67,13 +67,13 @@ async fn a_stranger_who_guesses_has_to_wait_and_ann_does_not() {
         said.push(log_in(&node, wrong.clone(), &[]).await.status);
     }
     assert_eq!(said, [401, 401, 401, 401, 401, 429, 429]);
-    assert_eq!(log_in(&node, right.clone(), &[]).await.status, 429, "from a browser that nobody knows");
-    assert_eq!(log_in(&node, right, &[("cookie", &all)]).await.status, 201, "from her own");
+    assert_eq!(log_in(&node, right.clone(), &[]).await.status, 429, "an unknown browser is delayed");
+    assert_eq!(log_in(&node, right, &[("cookie", &all)]).await.status, 201, "a trusted browser is not delayed");
     let colleague = json!({"email": "ben@acme.example", "password": PASSWORD});
     assert_eq!(
         log_in(&node, colleague, &[]).await.status,
         401,
-        "a colleague behind the same address is heard"
+        "another account at the same address is not delayed"
     );
     node.stop().await;
 }
@@ -89,7 +89,7 @@ async fn a_second_factor_is_asked_for_once_it_was_proved() {
     let secret = drawn.body["secret"].as_str().unwrap();
     let bytes = totp_rs::Secret::try_from_base32(secret).unwrap();
     let factor = totp_rs::Builder::new().with_secret(bytes).build().unwrap();
-    // The clock is read once: a new period of 30 s may begin during the test.
+    // Read the clock once, because a new 30 s time step may start during the test.
     let began_s = node.cluster.view().time.0 / 1_000;
     let code = || factor.generate(began_s).to_string();
     let set = async |body: Value| {
@@ -101,10 +101,10 @@ async fn a_second_factor_is_asked_for_once_it_was_proved() {
     let without = log_in(&node, right, &[]).await;
     assert_eq!((without.status, &without.body["field"]), (422, &"code".into()), "{}", without.text);
     let with = |code: String| json!({"email": "ann@acme.example", "password": PASSWORD, "code": code});
-    assert_eq!(log_in(&node, with(code()), &[]).await.status, 401, "it was used to set the factor up");
+    assert_eq!(log_in(&node, with(code()), &[]).await.status, 401, "the code was already used for the setup");
     let next = factor.generate(began_s + 30).to_string();
-    assert_eq!(log_in(&node, with(next.clone()), &[]).await.status, 201, "a phone's clock may be fast");
-    assert_eq!(log_in(&node, with(next), &[]).await.status, 401, "none counts twice");
+    assert_eq!(log_in(&node, with(next.clone()), &[]).await.status, 201, "the authenticator's clock may be fast");
+    assert_eq!(log_in(&node, with(next), &[]).await.status, 401, "a code cannot be replayed");
     node.stop().await;
 }
 
@@ -116,7 +116,7 @@ async fn a_hash_that_would_eat_a_nodes_memory_is_refused() {
     let asked =
         node.ask("PUT", "/v1/tenants/acme/users/greedy@acme.example", &token, Some(&greedy), &[]).await;
     assert_eq!((asked.status, &asked.body["field"]), (422, &"user greedy@acme.example password_hash".into()));
-    // Nor does it say whose user somebody is.
+    // A conflict does not reveal which tenant has the user.
     let globex = node.tenant_token("globex").await;
     let body = json!({"role": "user"});
     let taken = node.ask("PUT", "/v1/tenants/globex/users/ann@acme.example", &globex, Some(&body), &[]).await;

@@ -1,4 +1,4 @@
-//! Desk phones fetch their settings: by a link that works once, then by what they were told.
+//! Tests desk phone provisioning: first by a one-time URL, then by the device's permanent URL.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod node;
@@ -33,7 +33,7 @@ async fn file(node: &Node, path: &str) -> (u16, String) {
     (reply.status, reply.text)
 }
 
-/// The value of a line of Yealink's.
+/// The value of a setting in a Yealink configuration file.
 fn value<'a>(settings: &'a str, name: &str) -> &'a str {
     let line = settings.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(" = "));
     line.unwrap_or_else(|| panic!("no {name} in {settings}"))
@@ -43,7 +43,7 @@ fn value<'a>(settings: &'a str, name: &str) -> &'a str {
 async fn a_yealink_gets_its_settings_once_by_its_link_and_then_by_its_own() {
     let node = with_phone("yealink").await;
     let link = format!("/provision/{}/{MAC}.cfg", ticket(&node).await);
-    assert_eq!(node.ask("HEAD", &link, "", None, &[]).await.status, 200, "which uses nothing up");
+    assert_eq!(node.ask("HEAD", &link, "", None, &[]).await.status, 200, "HEAD does not consume the token");
     let (status, settings) = file(&node, &link).await;
     assert_eq!(status, 200, "{settings}");
     assert!(settings.starts_with("#!version:1.0.0.1\n"), "{settings}");
@@ -51,15 +51,15 @@ async fn a_yealink_gets_its_settings_once_by_its_link_and_then_by_its_own() {
     assert_eq!(value(&settings, "account.1.auth_name"), MAC);
     assert_eq!(value(&settings, "account.1.label"), "Ann");
     assert_eq!(value(&settings, "linekey.2.value"), "101");
-    assert_eq!(file(&node, &link).await.0, 404, "it works once");
+    assert_eq!(file(&node, &link).await.0, 404, "the token works only once");
     let url = value(&settings, "static.auto_provision.server.url");
     let own = &url[url.find("/provision").unwrap()..];
     let again = file(&node, &format!("{own}{MAC}.cfg")).await;
     assert_eq!(again, (200, settings.clone()));
-    // Another secret: the phone is told, and comes by the former one no more.
+    // After the secret changes, the phone uses the old URL to fetch the new one.
     put(&node, json!({"vendor": "yealink", "model": "t54w", "extension": "101", "secret": "x".repeat(32)}))
         .await;
-    assert_eq!(file(&node, &format!("{own}{MAC}.cfg")).await.0, 200, "it has no other way to the new one");
+    assert_eq!(file(&node, &format!("{own}{MAC}.cfg")).await.0, 200, "the old secret still fetches the new one");
     assert_eq!(file(&node, &format!("{own}{MAC}.cfg")).await.0, 200);
     let now = file(&node, &format!("/provision/{}/{MAC}.cfg", "x".repeat(32))).await.1;
     assert_ne!(value(&now, "account.1.password"), value(&settings, "account.1.password"));

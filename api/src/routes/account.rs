@@ -1,4 +1,4 @@
-//! The money of a tenant, and who may spend none.
+//! Prepaid accounts: balances, the ledger, top-ups and refunds, and fraud blocks on extensions.
 
 use std::ops::Bound;
 
@@ -19,7 +19,10 @@ use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView};
 
-/// What a tenant has, and can spend. 404 when its calls are not charged.
+/// Get a tenant's account
+///
+/// Returns the balance, the reserved credit and the spend so far. Returns 404 if the tenant has no account, which means
+/// that its calls are not charged.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/account", tag = "money",
     params(("tenant" = String, Path), Freshness), responses((status = 200, body = AccountView)))]
 pub(crate) async fn show(
@@ -31,7 +34,9 @@ pub(crate) async fn show(
     Ok(session.answer(AccountView::of(&session.view, id).ok_or_else(none)?))
 }
 
-/// What each tenant has that pays for calls.
+/// List all accounts
+///
+/// Returns the balance of every tenant that has a prepaid account.
 #[utoipa::path(get, path = "/v1/accounts", tag = "money", params(PageQuery, Freshness),
     responses((status = 200, body = List<BalanceView>)))]
 pub(crate) async fn list(
@@ -46,7 +51,9 @@ pub(crate) async fn list(
     Ok(session.answer(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor }))
 }
 
-/// Each change of the tenant's balance, newest first.
+/// List a tenant's ledger entries
+///
+/// Returns every change of the balance, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/ledger", tag = "money",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<LedgerEntryView>)))]
 pub(crate) async fn ledger(
@@ -63,24 +70,30 @@ pub(crate) async fn ledger(
     Ok(session.answer(List { items, next_cursor: found.next_cursor }))
 }
 
-/// A change of a balance by hand.
+/// A manual ledger entry.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EntryBody {
-    /// `top_up` or `refund`, which are above zero, or `adjustment`.
+    /// Kind. `top_up` for a payment, `refund`, or `adjustment` for a correction in either direction.
+    /// Example: `"top_up"`.
     #[schema(value_type = String)]
     kind: EntryKind,
-    /// Such as `"25.00"`.
+    /// Amount. A decimal in the tenant's currency. It must be positive for a top-up or refund. Example: `"25.00"`.
     #[schema(value_type = String)]
     amount: Money,
-    /// Why: whoever looks for money later reads it.
+    /// Reason. Free text that is stored in the ledger.
+    /// Example: `"bank transfer 4711"`.
     reason: String,
-    /// The id of the CDR that it is about.
+    /// CDR ID. The call that the entry refers to, if any. A refund cannot exceed the remaining cost of that call.
+    /// Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130-1"`.
     #[serde(default)]
     cdr: Option<String>,
 }
 
-/// Tops an account up, or puts it right. The operator's, or that of the tenant's reseller. With an Idempotency-Key it happens once, however often it is asked.
+/// Add a ledger entry
+///
+/// Tops up, refunds or adjusts the account. Only operators and the tenant's reseller may do this. Send an
+/// `Idempotency-Key` header, so that a repeated request is posted only once.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/ledger", tag = "money", params(("tenant" = String, Path)),
     request_body = EntryBody, responses((status = 201, body = EnteredView)))]
 pub(crate) async fn enter(
@@ -94,9 +107,9 @@ pub(crate) async fn enter(
     let cdr = cdr.unwrap_or_default();
     let cost = if cdr.is_empty() { None } else { Some(cost_of(&api, id, cdr.clone()).await?) };
     match cost {
-        Some(None) => return Err(Problem::invalid("cdr", format!("tenant {tenant} has no CDR of this id"))),
+        Some(None) => return Err(Problem::invalid("cdr", format!("tenant {tenant} has no CDR with this ID"))),
         Some(Some(cost)) if kind == EntryKind::Refund && amount > cost => {
-            let why = format!("is more than the call has cost, of which {cost} is left");
+            let why = format!("the refund exceeds the call's remaining cost of {cost}");
             return Err(Problem::invalid("amount", why));
         }
         _ => {}
@@ -108,7 +121,7 @@ pub(crate) async fn enter(
     Ok(Answer::created(done.position, view))
 }
 
-/// What a call has cost a tenant so far, without what was given back; `None`: it has no CDR of this id.
+/// The net cost of a call to the tenant, after refunds. `None` if the tenant has no CDR with this ID.
 async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<Money>, Problem> {
     let Some(call) = id.split('-').next().and_then(|call| call.parse().ok()) else { return Ok(None) };
     let archive = api.cluster.archive();
@@ -129,7 +142,7 @@ async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<Money
     Ok(cost?)
 }
 
-/// Reads the ledger of an account from its newest entry back to those of this time.
+/// Visits an account's ledger entries from the newest back to `since`. The last page may include older ones.
 pub(super) fn look_back(
     archive: &Archive,
     payer: TenantId,
@@ -152,7 +165,9 @@ const ENTRIES_AT_ONCE: usize = 1_000;
 
 type Blocks = Result<Answer<List<BlockView>>, Problem>;
 
-/// Extensions of all tenants that call nobody outside, because they did what a stolen password does.
+/// List all blocked extensions
+///
+/// Returns the extensions of all tenants whose outbound calls fraud detection has blocked.
 #[utoipa::path(get, path = "/v1/blocks", tag = "money", params(PageQuery, Freshness),
     responses((status = 200, body = List<BlockView>)))]
 pub(crate) async fn blocks_of_all(session: Session, Query(page): Query<PageQuery>) -> Blocks {
@@ -160,7 +175,9 @@ pub(crate) async fn blocks_of_all(session: Session, Query(page): Query<PageQuery
     blocks_in(&session, &page, None)
 }
 
-/// Those of a tenant.
+/// List a tenant's blocked extensions
+///
+/// Returns the extensions whose outbound calls fraud detection has blocked.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/blocks", tag = "money",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<BlockView>)))]
 pub(crate) async fn blocks(
@@ -188,10 +205,13 @@ fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blo
     Ok(session.answer(List { items: found.into_iter().map(|(_, block)| block).collect(), next_cursor }))
 }
 
-/// Lets an extension call outside again.
+/// Unblock an extension
+///
+/// Lifts a fraud block, so that the extension can make outbound calls again. Change its password and check its call
+/// forwarding first.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/blocks/{extension}", tag = "money",
     params(("tenant" = String, Path), ("extension" = String, Path)),
-    responses((status = 204, description = "it may call again")))]
+    responses((status = 204, description = "The block is lifted")))]
 pub(crate) async fn lift_block(
     api: Shared,
     Path((tenant, number)): Path<(String, String)>,

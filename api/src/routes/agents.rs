@@ -1,4 +1,4 @@
-//! Who serves queues, and whether he gets calls from them now.
+//! Queue agents and their states: log in, pause and log out.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Queue;
@@ -15,37 +15,40 @@ use crate::response::Answer;
 use crate::session::Session;
 use crate::time::rfc3339;
 
-/// Somebody who serves queues.
+/// A queue agent and the agent's current state.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct AgentView {
-    /// His extension.
+    /// Extension. The agent's extension number. Example: `"101"`.
     extension: String,
-    /// Its name.
+    /// Name. The extension's display name. Example: `"Ann"`.
     name: String,
-    /// The queues that he serves.
+    /// Queues. The queues that the agent is a member of. Example: `["support"]`.
     queues: Vec<String>,
-    /// What he does: `idle`, `offered`, `talking`, `wrap_up`, `paused` or `away`.
+    /// State. `idle` (available), `offered` (ringing), `talking`, `wrap_up`, `paused`, or `away` (logged out or not
+    /// registered). Example: `"idle"`.
     #[schema(value_type = String)]
     state: AgentState,
-    /// Since when, if that is known.
+    /// Since. When the agent entered this state. `null` if unknown.
     #[schema(format = DateTime)]
     since: Option<String>,
-    /// Why he is paused, in his words or the switch's.
+    /// Pause reason. The reason that the agent gave, or `do not disturb` or `missed a call` for an automatic pause.
+    /// Example: `"lunch"`.
     #[serde(skip_serializing_if = "String::is_empty")]
     reason: String,
 }
 
-/// Whether somebody gets calls from queues.
+/// A change of an agent's availability for queue calls.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Attendance {
-    /// `idle`: he does. `paused`: not for a while. `away`: he has gone.
+    /// State. The agent's new state.
     state: Wanted,
-    /// Why he is paused, such as `lunch`.
+    /// Pause reason. Free text, used only with the state `paused`. Example: `"lunch"`.
     #[serde(default)]
     reason: String,
 }
 
+/// An agent's availability: `idle` takes queue calls, `paused` is on a break, and `away` is logged out.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 enum Wanted {
@@ -54,7 +57,10 @@ enum Wanted {
     Away,
 }
 
-/// All who serve queues of a tenant.
+/// List a tenant's agents
+///
+/// Returns the members of the tenant's queues, with their current states. Users see only themselves, and supervisors
+/// see the agents of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/agents", tag = "queues",
     params(("tenant" = String, Path), Freshness), responses((status = 200, body = List<AgentView>)))]
 pub(crate) async fn list(
@@ -77,7 +83,10 @@ pub(crate) async fn list(
     Ok(session.answer(List { items, next_cursor: None }))
 }
 
-/// An agent is back, pauses, or goes. He may say so himself; supervisors may say it of anybody.
+/// Set an agent's state
+///
+/// Makes the agent available, pauses the agent or logs the agent out. Users can set their own state, and supervisors
+/// that of any agent in their queues.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/agents/{extension}", tag = "queues",
     params(("tenant" = String, Path), ("extension" = String, Path)), request_body = Attendance,
     responses((status = 200, body = AgentView)))]

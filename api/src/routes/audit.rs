@@ -1,4 +1,4 @@
-//! Who changed what.
+//! The audit log.
 
 use super::Shared;
 use crate::freshness::Freshness;
@@ -9,7 +9,9 @@ use crate::response::Answer;
 use crate::session::Session;
 use crate::views::AuditView;
 
-/// Changes of configuration and tokens, newest first.
+/// List audit records
+///
+/// Returns who changed the configuration or tokens, or took another audited action, newest first.
 #[utoipa::path(get, path = "/v1/audit", tag = "audit", params(PageQuery, Freshness),
     responses((status = 200, body = List<AuditView>)))]
 pub(crate) async fn list(

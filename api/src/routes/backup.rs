@@ -1,4 +1,4 @@
-//! A backup of the whole cluster, streamed while the node works.
+//! Streams an encrypted backup of the cluster while the node runs.
 
 use std::io::{self, Write};
 
@@ -13,31 +13,35 @@ use super::Shared;
 use crate::change::{Change, note};
 use crate::problem::Problem;
 
-/// What a backup is sealed by.
+/// A request for a backup.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Backup {
-    /// At least 12 characters; without it the backup can't be read by anybody.
+    /// Passphrase. Encrypts the backup, and must have at least 12 characters. The backup cannot be restored without it.
+    /// Example: `"correct-horse-battery-staple"`.
     passphrase: String,
 }
 
-/// Short passphrases are guessed.
+/// Minimum passphrase length, against brute-force attacks.
 const PASSPHRASE_MIN: usize = 12;
-/// Pieces on their way to a slow reader.
+/// Chunks that are buffered for a slow client.
 const PIECES_MAX: usize = 4;
 
-/// The state as of one log position and the archive up to it, sealed by a passphrase. A file for `tandem restore`.
+/// Download a backup
+///
+/// Streams the replicated state at one Raft log position and the archive up to that position, encrypted with the
+/// passphrase. Restore the file with `tandem restore`.
 #[utoipa::path(post, path = "/v1/cluster/backup", tag = "cluster", request_body = Backup,
-    responses((status = 200, description = "the sealed backup", content_type = "application/octet-stream")))]
+    responses((status = 200, description = "The encrypted backup", content_type = "application/octet-stream")))]
 pub(crate) async fn backup(api: Shared, change: Change<Backup>) -> Result<Response, Problem> {
     change.session.operator()?;
     let passphrase = change.body.passphrase;
     if passphrase.chars().count() < PASSPHRASE_MIN {
-        return Err(Problem::invalid("passphrase", format!("at least {PASSPHRASE_MIN} characters")));
+        return Err(Problem::invalid("passphrase", format!("the passphrase must have at least {PASSPHRASE_MIN} characters")));
     }
     let missing = |file| {
         Problem::unavailable(format!(
-            "the file {file} is not at this node yet, and no other gives it: try again"
+            "file {file} is not on this node yet, and no other node could supply it; try again"
         ))
     };
     api.cluster.gather_files().await.map_err(missing)?;
@@ -47,10 +51,10 @@ pub(crate) async fn backup(api: Shared, change: Change<Backup>) -> Result<Respon
     tokio::task::spawn_blocking(move || {
         let broken = pieces.clone();
         match cluster.backup(&passphrase, Pieces(pieces)) {
-            Ok(head) => tracing::info!(position = head.position, "a backup was taken"),
+            Ok(head) => tracing::info!(position = head.position, "backup completed"),
             Err(error) => {
-                tracing::warn!(%error, "a backup was not finished");
-                // The reader sees the stream break off, not end.
+                tracing::warn!(%error, "backup failed");
+                // Abort the stream, so that the client does not take it for a complete backup.
                 let _ = broken.blocking_send(Err(io::Error::other(error)));
             }
         }
@@ -60,7 +64,7 @@ pub(crate) async fn backup(api: Shared, change: Change<Backup>) -> Result<Respon
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], Body::from_stream(stream)).into_response())
 }
 
-/// Hands each write on as a piece, and waits for the reader.
+/// Sends each write to the response as one chunk, and blocks while the client is slow.
 struct Pieces(mpsc::Sender<io::Result<Bytes>>);
 
 impl Write for Pieces {

@@ -1,4 +1,4 @@
-//! Phones that are refused, and the hosts that are banned for trying passwords.
+//! Failed SIP registrations, and the hosts that are banned after failed logins.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Bound;
@@ -17,7 +17,9 @@ use crate::views::{BanView, RefusedView};
 
 type RefusedPhones = Result<Answer<List<RefusedView>>, Problem>;
 
-/// Phones that were refused within a day, of all tenants and of none.
+/// List all failed registrations
+///
+/// Returns the phones that were refused in the last day, including those whose SIP domain belongs to no tenant.
 #[utoipa::path(get, path = "/v1/registrations/refused", tag = "registrations", params(PageQuery, Freshness),
     responses((status = 200, body = List<RefusedView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> RefusedPhones {
@@ -25,7 +27,9 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
     read(&session, None, &page)
 }
 
-/// Phones of a tenant that were refused within a day.
+/// List a tenant's failed registrations
+///
+/// Returns the tenant's phones that were refused in the last day.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations/refused", tag = "registrations",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RefusedView>)))]
 pub(crate) async fn list(
@@ -46,7 +50,10 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Refuse
     Ok(session.answer(List { items, next_cursor }))
 }
 
-/// Hosts that tried too many passwords. Phones that are registered from there are served all the same.
+/// List banned hosts
+///
+/// Returns the hosts that are banned after too many failed SIP logins. Phones that are already registered from such a
+/// host keep working.
 #[utoipa::path(get, path = "/v1/bans", tag = "registrations", params(PageQuery, Freshness),
     responses((status = 200, body = List<BanView>)))]
 pub(crate) async fn bans(
@@ -64,9 +71,12 @@ pub(crate) async fn bans(
     Ok(session.answer(List { items, next_cursor }))
 }
 
-/// Lets a host ask again.
+/// Lift a ban
+///
+/// Lets the host authenticate again. `address` is the IP address, or the IPv6 /64 network, as the list of bans shows
+/// it.
 #[utoipa::path(delete, path = "/v1/bans/{address}", tag = "registrations", params(("address" = String, Path)),
-    responses((status = 204, description = "it may ask again")))]
+    responses((status = 204, description = "The ban is lifted")))]
 pub(crate) async fn lift(
     api: Shared,
     session: Session,
@@ -80,7 +90,7 @@ pub(crate) async fn lift(
         .parse()
         .ok()
         .filter(|address| *address != unspecified);
-    let address = address.ok_or_else(|| Problem::bad_parameter("address", "not an IP address"))?;
+    let address = address.ok_or_else(|| Problem::bad_parameter("address", "address must be an IP address"))?;
     let command = Command::LiftBan { address };
     api.cluster.propose(session.principal(), None, command).await?.outcome?;
     Ok(StatusCode::NO_CONTENT)

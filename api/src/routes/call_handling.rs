@@ -1,4 +1,4 @@
-//! How calls reach an extension: its user changes that himself.
+//! An extension's self-service call handling: DND, call forwarding, call waiting, blocklist, speed dials and PIN.
 
 use std::collections::BTreeMap;
 
@@ -16,24 +16,26 @@ use crate::query::Path;
 use crate::response::Answer;
 use crate::session::Session;
 
-/// How calls reach an extension.
+/// The call handling settings of an extension, which its user can change.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Reach {
-    /// Nobody rings it.
+    /// Do not disturb. The extension does not ring (DND). The `busy` forward, if set, takes all calls.
     do_not_disturb: bool,
-    /// Where its calls go instead.
+    /// Call forwarding. Where calls go always, or when the extension is busy, does not answer or is unreachable.
     forward: Forward,
-    /// Numbers that don't reach it; `anonymous` stands for all who show none.
+    /// Blocked callers. Up to 200 numbers whose calls are rejected. `anonymous` rejects calls without a caller ID.
+    /// Example: `["anonymous","+442079460999"]`.
     refuses: Vec<String>,
-    /// Whoever calls while it talks finds it busy.
+    /// Disable call waiting. A second call gets 486 Busy Here.
     one_call: bool,
-    /// What it dials for `*7` and these one or two digits.
+    /// Speed dials. Numbers by a key of one or two digits. The user dials `*7` and the key. Example: `{"1":"102"}`.
     speed_dials: BTreeMap<String, String>,
-    /// While it says that its user is busy, nobody rings it.
+    /// Calendar. An iCalendar or CalDAV calendar. The extension is in DND while it shows a busy event.
     #[serde(skip_serializing_if = "Option::is_none")]
     calendar: Option<Box<Calendar>>,
-    /// 4 to 12 digits, which its user types where he sits down at another phone; left out, it stays, and an empty text takes it away.
+    /// PIN. 4 to 12 digits, for hot desking and PIN-protected outbound calls. Omit it to keep the current PIN, or send
+    /// an empty string to remove it. Example: `"4711"`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(write_only, value_type = Option<String>)]
     pin: Option<Secret>,
@@ -57,7 +59,10 @@ fn own<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Exten
     known.ok_or_else(|| Problem::not_found(format!("no extension {number}")))
 }
 
-/// How calls reach an extension.
+/// Get an extension's call handling
+///
+/// Returns settings such as DND, call forwarding and speed dials. Users and supervisors can read only those of their
+/// own extension.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
     params(("tenant" = String, Path), ("extension" = String, Path), Freshness), responses((status = 200, body = Reach)))]
 pub(crate) async fn show(
@@ -68,7 +73,9 @@ pub(crate) async fn show(
     Ok(session.answer(reach))
 }
 
-/// Changes that, all of it.
+/// Replace an extension's call handling
+///
+/// Omitted fields are reset to their defaults, except `pin`. Users and supervisors can change only their own extension.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
     params(("tenant" = String, Path), ("extension" = String, Path)), request_body = Reach,
     responses((status = 200, body = Reach)))]

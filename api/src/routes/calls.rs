@@ -1,4 +1,4 @@
-//! Calls that are up: looking at them, hanging them up.
+//! Active calls: list, inspect and hang up, and the busy state of extensions (BLF).
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -20,7 +20,9 @@ use crate::views::{BusyView, CallView};
 
 type Calls = Result<Answer<List<CallView>>, Problem>;
 
-/// Calls of all tenants.
+/// List all active calls
+///
+/// Returns the active calls of all tenants.
 #[utoipa::path(get, path = "/v1/calls", tag = "calls", params(PageQuery, Freshness),
     responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Calls {
@@ -28,7 +30,9 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
     Ok(session.answer(cut(&session.view, None, None, &page)?))
 }
 
-/// A tenant's calls.
+/// List a tenant's active calls
+///
+/// Users see only the calls of their own extension.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls", tag = "calls",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list(
@@ -41,7 +45,10 @@ pub(crate) async fn list(
     Ok(session.answer(cut(&session.view, Some(tenant), only, &page)?))
 }
 
-/// Which extensions of a tenant are in a call: all colleagues see that, and not with whom.
+/// List busy extensions
+///
+/// Returns the extensions that are ringing or on a call, as for a BLF panel. Every user of the tenant may read this. It
+/// does not reveal the other party.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/busy", tag = "calls", params(("tenant" = String, Path), Freshness),
     responses((status = 200, body = List<BusyView>)))]
 pub(crate) async fn busy(
@@ -63,7 +70,7 @@ pub(crate) async fn busy(
     Ok(session.answer(List { items: items.collect(), next_cursor: None }))
 }
 
-/// One call of any tenant.
+/// Get an active call of any tenant
 #[utoipa::path(get, path = "/v1/calls/{id}", tag = "calls", params(("id" = String, Path), Freshness),
     responses((status = 200, body = CallView)))]
 pub(crate) async fn show_any(session: Session, Path(id): Path<String>) -> Result<Answer<CallView>, Problem> {
@@ -72,7 +79,9 @@ pub(crate) async fn show_any(session: Session, Path(id): Path<String>) -> Result
     Ok(session.answer(CallView::of(&session.view, call)))
 }
 
-/// One call of a tenant.
+/// Get a tenant's active call
+///
+/// Returns 404 once the call has ended. Its CDRs are then available.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls/{id}", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path), Freshness), responses((status = 200, body = CallView)))]
 pub(crate) async fn show(
@@ -84,18 +93,22 @@ pub(crate) async fn show(
     Ok(session.answer(CallView::of(&session.view, call)))
 }
 
-/// Hangs up a call of any tenant. Repeating it does no harm: a call that has ended is 404.
+/// Hang up a call of any tenant
+///
+/// The request is safe to repeat. It returns 404 once the call has ended.
 #[utoipa::path(delete, path = "/v1/calls/{id}", tag = "calls", params(("id" = String, Path)),
-    responses((status = 204, description = "its owner has the order")))]
+    responses((status = 204, description = "The node that owns the call has accepted the hang-up")))]
 pub(crate) async fn hangup_any(api: Shared, Path(id): Path<String>, order: Order) -> Result<Gone, Problem> {
     order.session.operator()?;
     hang_up(&api, &order.session, None, &id).await
 }
 
-/// Hangs up a call of a tenant. Repeating it does no harm: a call that has ended is 404.
+/// Hang up a tenant's call
+///
+/// The request is safe to repeat. It returns 404 once the call has ended.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/calls/{id}", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)),
-    responses((status = 204, description = "its owner has the order")))]
+    responses((status = 204, description = "The node that owns the call has accepted the hang-up")))]
 pub(crate) async fn hangup(
     api: Shared,
     Path((tenant, id)): Path<(String, String)>,
@@ -110,10 +123,10 @@ async fn hang_up(api: &Api, session: &Session, tenant: Option<TenantId>, id: &st
     let call = find(&session.view, tenant, id)?.id;
     let place = api.audits.place().ok_or_else(|| {
         Problem::unavailable(
-            "too many hang-ups are under way or wait to be written into the audit: is there a quorum?",
+            "too many hang-ups are in progress or waiting for their audit records; check that the cluster has a quorum",
         )
     })?;
-    tracing::info!(%call, token = session.token_id, "hang-up ordered");
+    tracing::info!(%call, token = session.token_id, "hang-up requested through the API");
     api.switch.hangup(call, session.principal()).await?;
     if let Some(writing) = place.done(&session.token_id, call) {
         tokio::spawn(keep_in_audit(api.clone(), session.clone(), call, writing));
@@ -121,31 +134,29 @@ async fn hang_up(api: &Api, session: &Session, tenant: Option<TenantId>, id: &st
     Ok(Gone { position: session.view.position })
 }
 
-/// The call is ended whether or not there is a quorum. That it was is told to the log until that has it, some minutes at
-/// most and no longer than this process runs: a hang-up in a longer outage is in this node's own log alone.
+/// Retries a hang-up's audit record until Raft commits it, because the call ends even without a quorum. The retries
+/// stop after some minutes or when the process exits. After a longer outage, only this node's log records the hang-up.
 async fn keep_in_audit(api: Api, session: Session, call: CallId, writing: Writing) {
     for _ in 0..AUDIT_TRIES_MAX {
         match audit(&api, &session, format!("hang up call {call}")).await {
             Ok(()) => return drop(writing),
-            Err(problem) => tracing::warn!(%call, ?problem, "a hang-up is not in the audit yet"),
+            Err(problem) => tracing::warn!(%call, ?problem, "cannot write the audit record of a hang-up; retrying"),
         }
         tokio::time::sleep(AUDIT_PAUSE).await;
     }
-    tracing::error!(%call, token = session.token_id, "a hang-up never came into the audit");
+    tracing::error!(%call, token = session.token_id, "gave up writing the audit record of a hang-up");
 }
 
-/// How often a hang-up is told to the audit ...
 const AUDIT_TRIES_MAX: u32 = 60;
-/// ... and how long after the try before.
 const AUDIT_PAUSE: Duration = Duration::from_secs(2);
 
 fn find<'a>(state: &'a State, tenant: Option<TenantId>, id: &str) -> Result<&'a Call, Problem> {
     let call = id.parse().ok().and_then(|id: CallId| state.calls.active.get(&id));
     let call = call.filter(|call| tenant.is_none_or(|tenant| call.tenant == tenant));
-    call.ok_or_else(|| Problem::not_found("no such call, or it has ended: then `tandem cdrs` has it"))
+    call.ok_or_else(|| Problem::not_found("no such active call; if it has ended, see `tandem cdrs`"))
 }
 
-/// For its user, a call of another extension is not there.
+/// Finds a call that the session may see. Users get 404 for other extensions' calls.
 pub(super) fn find_own<'a>(session: &'a Session, tenant: TenantId, id: &str) -> Result<&'a Call, Problem> {
     let call = find(&session.view, Some(tenant), id)?;
     match session.only().is_none_or(|extension| is_of(&session.view, call, extension)) {

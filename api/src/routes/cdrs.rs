@@ -1,4 +1,4 @@
-//! Call detail records.
+//! Call detail records (CDRs).
 
 use serde::Deserialize;
 use tandem_cluster::archive::{Archive, ArchiveError, CdrQuery, Page};
@@ -18,19 +18,21 @@ use crate::views::CdrView;
 
 type Cdrs = Result<Answer<List<CdrView>>, Problem>;
 
-/// Which CDRs.
+/// Filters CDRs by start time.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Span {
-    /// Begun at this time or later (RFC 3339).
+    /// Only calls that started at or after this time (RFC 3339).
     #[param(format = DateTime)]
     since: Option<String>,
-    /// Begun before this time (RFC 3339).
+    /// Only calls that started before this time (RFC 3339).
     #[param(format = DateTime)]
     until: Option<String>,
 }
 
-/// CDRs of all tenants, newest first.
+/// List all CDRs
+///
+/// Returns the call detail records of all tenants, newest first.
 #[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", params(Span, PageQuery, Freshness),
     responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list_all(
@@ -43,7 +45,10 @@ pub(crate) async fn list_all(
     read(&api, &session, None, &span, &page).await
 }
 
-/// A tenant's CDRs, newest first.
+/// List a tenant's CDRs
+///
+/// Returns call detail records, newest first. Users see only those of their own extension. Their pages can be short or
+/// empty although more follow, so continue until `next_cursor` is `null`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/cdrs", tag = "cdrs",
     params(("tenant" = String, Path), Span, PageQuery, Freshness), responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list(
@@ -75,7 +80,7 @@ async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, span: &Spa
     Ok(session.answer(List { items, next_cursor: found.next_cursor }))
 }
 
-/// Those of one extension. A page may have fewer than were asked for, though more follow.
+/// Reads the CDRs of one extension. A page can be short although more follow.
 fn of_extension(archive: &Archive, mut query: CdrQuery, extension: &str) -> Result<Page<Cdr>, ArchiveError> {
     for _ in 0..PAGES_MAX {
         let Page { mut items, next_cursor } = archive.cdrs(&query)?;
@@ -88,13 +93,13 @@ fn of_extension(archive: &Archive, mut query: CdrQuery, extension: &str) -> Resu
     Ok(Page { items: Vec::new(), next_cursor: query.cursor })
 }
 
-/// Pages that are looked through for the first that has one.
+/// Maximum number of pages that one request scans for an extension's CDRs.
 const PAGES_MAX: usize = 50;
 
-/// A time that a parameter gives.
+/// Parses an optional RFC 3339 query parameter.
 pub(super) fn moment(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {
     let Some(text) = text else { return Ok(None) };
     let time = parse_rfc3339(text);
-    let wrong = || Problem::bad_parameter(name, "not an RFC 3339 time such as 2026-11-22T13:00:00Z");
+    let wrong = || Problem::bad_parameter(name, "expected an RFC 3339 time such as 2026-11-22T13:00:00Z");
     time.map(Some).ok_or_else(wrong)
 }

@@ -1,4 +1,4 @@
-//! The cluster itself: members, hashes, invitations.
+//! Cluster status, state hashes, `doctor` checks, join tokens and key rotation.
 
 use std::time::Duration;
 
@@ -14,21 +14,21 @@ use crate::response::Answer;
 use crate::session::Session;
 use crate::views::{CheckupView, ClusterKeyView, HashView, InvitationView, StatusView};
 
-/// An invitation is valid this long when nothing else is asked.
+/// Default validity of a join token.
 const VALID_S: u64 = 3600;
-/// And at most so long.
+/// Maximum validity of a join token.
 const VALID_S_MAX: u64 = 24 * 3600;
 
-/// What is wanted of an invitation.
+/// A request for a join token.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Invitation {
-    /// `full` or `witness`.
+    /// Role. The new node's role: `full`, which is the default, or `witness`. Example: `"full"`.
     #[serde(default = "full")]
     role: String,
-    /// Not valid after so many seconds.
+    /// Validity. Seconds until the token expires, from 1 to 86400. If omitted, 3600. Example: `3600`.
     valid_s: Option<u64>,
-    /// The name of the node that it is for; any, if left out.
+    /// Node name. Only a node with this name can use the token. If omitted, any node can. Example: `"n2"`.
     node: Option<String>,
 }
 
@@ -36,7 +36,9 @@ fn full() -> String {
     "full".to_owned()
 }
 
-/// Members, quorum, what loss it survives. Answers without a quorum too.
+/// Get the cluster status
+///
+/// Returns the members, the leader, and which failures the cluster can survive. Works without a quorum.
 #[utoipa::path(get, path = "/v1/cluster", tag = "cluster", responses((status = 200, body = StatusView)))]
 pub(crate) async fn status(api: Shared, session: Session) -> Result<Answer<StatusView>, Problem> {
     session.operator()?;
@@ -44,7 +46,9 @@ pub(crate) async fn status(api: Shared, session: Session) -> Result<Answer<Statu
     Ok(session.answer(status))
 }
 
-/// Every node's state hash at one log position.
+/// Compare the nodes' state hashes
+///
+/// Returns each node's hash at the same Raft log position. Equal hashes show that the replicas agree.
 #[utoipa::path(get, path = "/v1/cluster/hash", tag = "cluster", responses((status = 200, body = HashView)))]
 pub(crate) async fn hash(api: Shared, session: Session) -> Result<Answer<HashView>, Problem> {
     session.operator()?;
@@ -52,20 +56,25 @@ pub(crate) async fn hash(api: Shared, session: Session) -> Result<Answer<HashVie
     Ok(Answer::ok(report.position, HashView::from(report)))
 }
 
-/// What the answering node finds when it looks at itself and its peers. Answers without a quorum too.
+/// Run a node's health checks
+///
+/// Returns the findings of this node about itself and its peers, as `tandem doctor` shows them. Works without a quorum.
 #[utoipa::path(get, path = "/v1/cluster/checkup", tag = "cluster", responses((status = 200, body = CheckupView)))]
 pub(crate) async fn checkup(api: Shared, session: Session) -> Result<Answer<CheckupView>, Problem> {
     session.operator()?;
     let mut findings = api.cluster.checkup().await;
     findings.push(match api.switch.readiness() {
-        Ok(()) => Finding::ok("phones", "served here"),
+        Ok(()) => Finding::ok("phones", "this node accepts calls"),
         Err(why) => Finding::bad("phones", Level::Warning, why, ""),
     });
     let checkup = CheckupView::of(&session.view, api.cluster.node_id(), findings);
     Ok(session.answer(checkup))
 }
 
-/// Makes a join token: for one node, once. It stands in the audit, and is kept by this process alone: not replicated, gone when it stops.
+/// Create a join token
+///
+/// The token lets one node join the cluster, once. The request is recorded in the audit log. The token is not
+/// replicated, and becomes invalid when the node that issued it stops.
 #[utoipa::path(post, path = "/v1/cluster/invite", tag = "cluster", request_body = Invitation,
     responses((status = 201, body = InvitationView)))]
 pub(crate) async fn invite(
@@ -85,17 +94,17 @@ pub(crate) async fn invite(
     let node = change.body.node;
     let called = node.as_ref().map_or_else(String::new, |name| format!(" {name}"));
     if node.as_ref().is_some_and(|name| !is_node_name(name)) {
-        return Err(Problem::invalid("node", "a name has 1 to 63 of a-z, 0-9 and -"));
+        return Err(Problem::invalid("node", "a node name must have 1 to 63 characters from a-z, 0-9 and -"));
     }
     if let Some(name) = &node
         && change.session.view.nodes.records.values().any(|record| record.name == *name)
     {
         return Err(Problem::conflict(format!(
-            "a node {name} is there already; remove it first if it is lost"
+            "node {name} already exists; if it is lost, remove it first"
         )));
     }
     let action = format!("invite a {} node{called} for {valid_s} s", change.body.role);
-    // First the audit: a token that lets a node in leaves no hand unseen.
+    // Audit first, so that no join token is issued without a record.
     note(&api, &change.session, None, action).await?;
     let token = api.cluster.invite_node(node, role, Duration::from_secs(valid_s)).await;
     let token = token.map_err(|error| Problem::unavailable(error.to_string()))?;
@@ -103,8 +112,10 @@ pub(crate) async fn invite(
     Ok(Answer::created(change.session.view.position, invitation))
 }
 
-/// Draws a new cluster key, hands it to every member, and has it used. Refused when a member can't be reached: the key in
-/// use stays.
+/// Rotate the cluster key
+///
+/// Generates a new key, distributes it to every member, and activates it. If a member is unreachable, the request fails
+/// and the current key stays in use.
 #[utoipa::path(post, path = "/v1/cluster/key", tag = "cluster",
     responses((status = 201, body = ClusterKeyView)))]
 pub(crate) async fn rotate_key(

@@ -1,4 +1,4 @@
-//! What is done in rooms while people are there. Who is there is shown with the room itself.
+//! Conference moderation: lock a room and mute participants. The room resource itself lists the participants.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Room;
@@ -11,23 +11,25 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::Answer;
 
-/// Whether anybody else is let in.
+/// The lock state of a conference.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Lock {
-    /// Only moderators are, until it is unlocked, or all have left who are there now.
+    /// Locked. Only moderators can join, until the conference is unlocked or all current participants have left.
     locked: bool,
 }
 
-/// Whether somebody is heard.
+/// The mute state of a conference participant.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Mute {
-    /// The others don't hear him. He can change that himself by `*6`.
+    /// Muted. The others cannot hear the participant. The participant can toggle this with `*6`.
     muted: bool,
 }
 
-/// Locks a room in which somebody is, or lets people in again.
+/// Lock or unlock a conference
+///
+/// The conference must have at least one participant.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/rooms/{room}/lock", tag = "rooms",
     params(("tenant" = String, Path), ("room" = String, Path)), request_body = Lock, responses((status = 200, body = Lock)))]
 pub(crate) async fn lock(
@@ -38,7 +40,9 @@ pub(crate) async fn lock(
     moderate(api, (tenant, room), change, |lock| RoomChange::Lock { by: None, on: lock.locked }).await
 }
 
-/// Mutes somebody in a room, or lets him be heard again. He leaves it when his call is hung up.
+/// Mute or unmute a participant
+///
+/// `call` is the ID of the participant's call. To remove the participant, hang up that call.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/rooms/{room}/present/{call}", tag = "rooms",
     params(("tenant" = String, Path), ("room" = String, Path), ("call" = String, Path)), request_body = Mute,
     responses((status = 200, body = Mute)))]

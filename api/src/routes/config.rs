@@ -1,4 +1,4 @@
-//! The replicated configuration as a whole: what `tandem export` and `tandem apply` use.
+//! Exports and applies the whole replicated configuration, for `tandem export` and `tandem apply`.
 
 use std::sync::Arc;
 
@@ -21,41 +21,44 @@ use crate::query::Query;
 use crate::response::Answer;
 use crate::session::Session;
 
-/// Changes of one command, encoded: an entry of the log must not hold up the heartbeats behind it.
+/// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
 const PART_BYTES: usize = 1024 * 1024;
 
-/// How to apply.
+/// Options for applying a configuration.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct How {
-    /// Only say what would change.
+    /// Report the changes without making them.
     #[serde(default)]
     dry_run: bool,
-    /// Remove what the file's lists leave out; refused while some of it has calls.
+    /// Also delete the entries that are missing from each list in the file. Fails if one of them has active calls.
     #[serde(default)]
     prune: bool,
 }
 
-/// What a file changed, or would change.
+/// The changes that an apply file made, or would make.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub(crate) struct AppliedView {
-    /// A line each, such as `+ extension acme/101`; empty when everything was so already.
+    /// Changes. One line for each change. Empty if the configuration already matches.
+    /// Example: `["+ extension acme/101"]`.
     changes: Vec<String>,
-    /// Nothing was changed.
+    /// Dry run. The changes were only reported, not made.
     dry_run: bool,
 }
 
-/// What to export.
+/// Options for exporting the configuration.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct What {
-    /// Also secrets that can be used as they stand, such as those of devices.
+    /// Include clear-text secrets, such as trunk passwords and device secrets.
     #[serde(default)]
     with_secrets: bool,
 }
 
-/// The configuration as an apply file, with digests for passwords.
+/// Export the configuration
+///
+/// Returns the configuration as an apply file, with digests in place of SIP passwords.
 #[utoipa::path(get, path = "/v1/config", tag = "config", params(What, Freshness),
     responses((status = 200, body = WantedConfig)))]
 pub(crate) async fn export(
@@ -66,8 +69,12 @@ pub(crate) async fn export(
     Ok(session.answer(session.view.export_config(what.with_secrets)))
 }
 
-/// Makes the configuration look like the file, all of it or none. What is more than a MiB of changes is checked as a whole
-/// and then written in parts: an error says if some stand, and the same file finishes the work.
+/// Apply a configuration
+///
+/// Makes the configuration match the apply file, atomically.
+///
+/// More than 1 MiB of changes is validated as a whole and then written in parts, and does not accept an
+/// `Idempotency-Key`. If a part fails, the error says how many were written. Apply the same file again to finish.
 #[utoipa::path(post, path = "/v1/config", tag = "config", params(How), request_body = WantedConfig,
     responses((status = 200, body = AppliedView)))]
 pub(crate) async fn apply(
@@ -84,14 +91,14 @@ pub(crate) async fn apply(
     }
     if !busy.is_empty() {
         let busy = busy.join(", ");
-        return Err(Problem::conflict(format!("calls are up at what would be removed: {busy}")));
+        return Err(Problem::conflict(format!("cannot delete resources that have active calls: {busy}")));
     }
     if parts.len() > 1 {
         if key.is_some() {
-            let detail = "leave it out: so long a file is written in parts, and to send it again is safe without a key";
+            let detail = "omit Idempotency-Key: a file this large is written in parts, and is safe to resend";
             return Err(Problem::bad_parameter("Idempotency-Key", detail));
         }
-        // Who asked may go; what is begun is finished.
+        // Spawned, so that all parts are written even if the client disconnects.
         let written = tokio::spawn(async move { write(&api, &session, parts).await }).await;
         let position = written.map_err(|_| Problem::internal())??;
         return Ok(Answer::ok(position, AppliedView { changes: lines, dry_run: false }));
@@ -100,7 +107,7 @@ pub(crate) async fn apply(
     let changes = parts.into_iter().next().unwrap_or_default();
     let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
     let changes = match done.reply {
-        // Under a key the answer is the kept one, whether this was the first request or a repeated one.
+        // With an idempotency key, return the stored reply, so that a retry gets the same response.
         Reply::Configured(names) if keyed => names,
         Reply::Configured(_)
         | Reply::Done
@@ -112,15 +119,15 @@ pub(crate) async fn apply(
     Ok(Answer::ok(done.position, AppliedView { changes, dry_run: false }))
 }
 
-/// What a file would change.
+/// The changes that an apply file would make.
 struct Draft {
     lines: Vec<String>,
     busy: Vec<String>,
-    /// The changes, in an order in which they can be made, by the command that makes them.
+    /// The changes in a valid order, grouped into one part per command.
     parts: Vec<Vec<ConfigChange>>,
 }
 
-/// Thousands of digests and rows: not for a thread that serves others too.
+/// Plans and validates the changes. This may compute thousands of digests, so run it on the blocking pool.
 fn draft(wanted: &WantedConfig, view: &State, prune: bool) -> Result<Draft, Problem> {
     let plan = plan(wanted, view, prune, &Here)?;
     let mut parts: Vec<Vec<ConfigChange>> = Vec::new();
@@ -142,7 +149,7 @@ fn draft(wanted: &WantedConfig, view: &State, prune: bool) -> Result<Draft, Prob
     Ok(Draft { lines: plan.lines, busy: plan.busy, parts })
 }
 
-/// One part after the other; gives the position of the last.
+/// Commits the parts in order, and returns the log position of the last.
 async fn write(api: &Api, session: &Session, parts: Vec<Vec<ConfigChange>>) -> Result<u64, Problem> {
     let (mut position, all) = (0, parts.len());
     for (written, changes) in parts.into_iter().enumerate() {
@@ -151,7 +158,7 @@ async fn write(api: &Api, session: &Session, parts: Vec<Vec<ConfigChange>>) -> R
             Err(problem) if written == 0 => return Err(problem),
             Err(problem) => {
                 return Err(
-                    problem.and(&format!("{written} of {all} parts are written; apply the file again"))
+                    problem.and(&format!("{written} of {all} parts were written; apply the file again"))
                 );
             }
         }

@@ -1,4 +1,5 @@
-//! What somebody logs in by: he changes it himself. Who has lost his second factor is helped by an admin.
+//! Console credentials: users change their own password and two-factor authentication (TOTP), and administrators reset
+//! a lost second factor.
 
 use std::time::Instant;
 
@@ -21,20 +22,22 @@ use crate::query::Path;
 use crate::response::Gone;
 use crate::views::SecondFactorView;
 
-/// Another password.
+/// A password change.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PasswordBody {
-    /// The one that he has; left out where he has none.
+    /// Current password. Omit it if the user has no password yet. Example: `"a-long-one-please"`.
     #[serde(default)]
     present: String,
-    /// At least 10 characters, and none that everybody tries first.
+    /// New password. At least 10 characters. Common passwords are refused. Example: `"another-long-one"`.
     password: String,
 }
 
-/// Changes the own password. All sessions end, this one too.
+/// Change your password
+///
+/// Ends all of the user's sessions, including this one.
 #[utoipa::path(put, path = "/v1/session/password", tag = "session", request_body = PasswordBody,
-    responses((status = 204, description = "log in anew")))]
+    responses((status = 204, description = "The password is changed; log in again")))]
 pub(crate) async fn password(
     api: Shared,
     session: LoggedIn,
@@ -45,7 +48,7 @@ pub(crate) async fn password(
     may_try(&api, &party)?;
     if !user.password_hash.is_none() && !login::knows_password(Some(user), body.present, None).await? {
         api.guesses.failed(&party, Instant::now());
-        return Err(Problem::invalid("present", "is wrong"));
+        return Err(Problem::invalid("present", "the current password is wrong"));
     }
     let mut now = User { password: Clear(Some(body.password)), ..user.clone() };
     let completed = now.complete(Some(user), "", &Here);
@@ -54,7 +57,10 @@ pub(crate) async fn password(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// A secret for a second factor. It counts once `PUT` has seen a code of it.
+/// Generate a TOTP secret
+///
+/// Starts the setup of two-factor authentication. The secret takes effect only after you confirm it with a code in `PUT
+/// /v1/session/second-factor`.
 #[utoipa::path(post, path = "/v1/session/second-factor", tag = "session",
     responses((status = 200, body = SecondFactorView)))]
 pub(crate) async fn draw_factor(session: LoggedIn) -> Result<impl IntoResponse, Problem> {
@@ -62,28 +68,31 @@ pub(crate) async fn draw_factor(session: LoggedIn) -> Result<impl IntoResponse, 
     Ok(([UNSTORED], Json(SecondFactorView { secret, uri })))
 }
 
-/// A second factor from now on, or none.
+/// A request to enable, replace or disable two-factor authentication.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FactorBody {
-    /// What `POST` gave; left out, a password alone will do.
+    /// TOTP secret. The secret from `POST /v1/session/second-factor`. Omit it to disable two-factor authentication.
+    /// Example: `"GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"`.
     secret: Option<String>,
-    /// A code of that.
+    /// New code. A current code for the new secret. Example: `"287082"`.
     #[serde(default)]
     code: String,
-    /// A code of the factor that he has now, if he has one.
+    /// Current code. A code for the existing second factor. Required if the user has one. Example: `"081804"`.
     #[serde(default)]
     present: String,
-    /// His password, if he has one.
+    /// Password. The user's password. Required if the user has one. Example: `"a-long-one-please"`.
     #[serde(default)]
     password: String,
 }
 
-const NO_CODE: &str = "is not the code that the phone shows now, or was used before";
+const NO_CODE: &str = "the authentication code is wrong or was already used";
 
-/// Sets the own second factor.
+/// Set your second factor
+///
+/// Enables, replaces or disables two-factor authentication (TOTP) for the logged-in user.
 #[utoipa::path(put, path = "/v1/session/second-factor", tag = "session", request_body = FactorBody,
-    responses((status = 204, description = "it counts from the next login on")))]
+    responses((status = 204, description = "The change applies from the next login")))]
 pub(crate) async fn set_factor(
     api: Shared,
     session: LoggedIn,
@@ -97,7 +106,7 @@ pub(crate) async fn set_factor(
         Problem::invalid(field, why)
     };
     if !user.password_hash.is_none() && !login::knows_password(Some(user), body.password, None).await? {
-        return Err(wrong("password", "is wrong"));
+        return Err(wrong("password", "the password is wrong"));
     }
     if !user.totp.is_none() && step_of(user, &body.present, &session.view).is_none() {
         return Err(wrong("present", NO_CODE));
@@ -112,10 +121,12 @@ pub(crate) async fn set_factor(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Takes away the second factor of somebody who has lost it: his password alone will do, until he sets up another.
+/// Reset a user's second factor
+///
+/// Removes a lost second factor. The password alone then works until the user enrols again. You cannot reset your own.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/users/{key}/second-factor", tag = "users",
     params(("tenant" = String, Path), ("key" = String, Path)),
-    responses((status = 204, description = "it counts no more")))]
+    responses((status = 204, description = "The second factor is removed")))]
 pub(crate) async fn lost_factor(
     api: Shared,
     Path((tenant, email)): Path<(String, String)>,
@@ -125,9 +136,12 @@ pub(crate) async fn lost_factor(
     take_factor(&api, order, (owner, &tenant), &email).await
 }
 
-/// The same for one of the provider's people.
+/// Reset a provider user's second factor
+///
+/// Removes the lost second factor of an operator or reseller. The password alone then works until the user enrols
+/// again. You cannot reset your own.
 #[utoipa::path(delete, path = "/v1/users/{key}/second-factor", tag = "users", params(("key" = String, Path)),
-    responses((status = 204, description = "it counts no more")))]
+    responses((status = 204, description = "The second factor is removed")))]
 pub(crate) async fn lost_factor_of_provider(
     api: Shared,
     Path(email): Path<String>,

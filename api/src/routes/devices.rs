@@ -1,4 +1,4 @@
-//! Lists of desk phones, as dealers send them.
+//! Bulk import of desk phones from CSV, for provisioning.
 
 use std::collections::BTreeMap;
 
@@ -18,19 +18,19 @@ use crate::query::{Path, Query};
 use crate::response::Answer;
 use crate::views::DeviceImportView;
 
-/// What a list may leave out.
+/// Defaults for values that the file omits.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Usual {
-    /// Who makes the phones, such as `yealink`, where no column says it.
+    /// The vendor for rows that have none, such as `yealink`.
     #[serde(default)]
     vendor: String,
-    /// Such as `t54w`, where no column says it.
+    /// The model for rows that have none, such as `t54w`.
     #[serde(default)]
     model: String,
 }
 
-/// Columns by what they are called: letters alone count.
+/// Each column, with its accepted headers. Headers are compared by their letters only.
 const COLUMNS: [(&str, &[&str]); 4] = [
     ("mac", &["mac", "macaddress", "macaddr", "macadresse"]),
     ("vendor", &["vendor", "manufacturer", "maker", "brand", "make"]),
@@ -38,11 +38,14 @@ const COLUMNS: [(&str, &[&str]); 4] = [
     ("extension", &["extension", "ext", "number", "user"]),
 ];
 
-/// Bad rows that are named.
+/// Maximum number of invalid rows that are reported.
 const NAMED_MAX: usize = 20;
 
-/// Makes or changes a desk phone for each row of a CSV file with the columns `mac`, `vendor`, `model` and `extension`, of which the first alone
-/// is needed where the query names `vendor` and `model`. All rows are taken, or none. A phone that is there already keeps what the list does not say.
+/// Import desk phones from CSV
+///
+/// Creates or updates one device for each row. The columns are `mac`, `vendor`, `model` and `extension`. Only `mac` is
+/// required if the query gives `vendor` and `model`. An existing device keeps the values that the file omits. One
+/// invalid row rejects the whole file.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices", params(("tenant" = String, Path), Usual),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = DeviceImportView)))]
 pub(crate) async fn import(
@@ -67,14 +70,14 @@ fn read(
     (tenant, domain): (TenantId, &str),
 ) -> Result<Vec<Device>, BadTable> {
     let text = plain(text)?;
-    let unreadable = |error: csv::Error| format!("it can't be read as CSV: {error}");
+    let unreadable = |error: csv::Error| format!("invalid CSV: {error}");
     let mut reader =
         ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
     let headers = reader.headers().map_err(unreadable)?.clone();
     let columns = columns(&headers);
     if !columns.contains_key("mac") {
         let there: Vec<&str> = headers.iter().collect();
-        return Err(format!("no column is called mac; there are: {}", there.join(", ")).into());
+        return Err(format!("no column is named mac; found: {}", there.join(", ")).into());
     }
     let (mut devices, mut bad) = (BTreeMap::<String, Device>::new(), Vec::new());
     for row in reader.records() {
@@ -84,7 +87,7 @@ fn read(
             |name: &str| columns.get(name).and_then(|at| row.get(*at)).filter(|text| !text.is_empty());
         let Some(mac) = field("mac") else {
             if row.iter().any(|text| !text.is_empty()) {
-                bad.push(format!("line {line}: there is no MAC address"));
+                bad.push(format!("line {line}: the MAC address is missing"));
             }
             continue;
         };
@@ -102,7 +105,7 @@ fn read(
         if let Err(Unfit { field, why }) = fits {
             bad.push(format!("line {line}: {field} {why}"));
         } else if devices.insert(mac.clone(), device).is_some() {
-            bad.push(format!("line {line}: {mac} is there twice"));
+            bad.push(format!("line {line}: {mac} is listed twice"));
         }
     }
     let more = bad.len().saturating_sub(NAMED_MAX);
@@ -110,9 +113,9 @@ fn read(
     bad.extend((more > 0).then(|| format!("and {more} more rows")));
     match devices.len() {
         _ if !bad.is_empty() => Err(BadTable(bad)),
-        0 => Err("it has no rows".to_owned().into()),
+        0 => Err("the file has no rows".to_owned().into()),
         many if many > CHANGES_MAX => {
-            Err(format!("it has {many} rows, and {CHANGES_MAX} are taken at once").into())
+            Err(format!("the file has {many} rows; the limit is {CHANGES_MAX}").into())
         }
         _ => Ok(devices.into_values().collect()),
     }
@@ -149,9 +152,9 @@ mod tests {
         let error = list("mac,ext\n001565aabbcc,101\n0015,102\n,103\n00-15-65-aa-bb-cc,104\n").unwrap_err();
         let parts: Vec<&str> = error.split("; ").collect();
         assert!(parts[0].starts_with("line 3: mac"), "{error}");
-        let rest = ["line 4: there is no MAC address", "line 5: 001565aabbcc is there twice"];
+        let rest = ["line 4: the MAC address is missing", "line 5: 001565aabbcc is listed twice"];
         assert_eq!(parts[1..], rest);
-        assert_eq!(list("serial\n1\n").unwrap_err(), "no column is called mac; there are: serial");
-        assert_eq!(list("mac\n").unwrap_err(), "it has no rows");
+        assert_eq!(list("serial\n1\n").unwrap_err(), "no column is named mac; found: serial");
+        assert_eq!(list("mac\n").unwrap_err(), "the file has no rows");
     }
 }

@@ -1,4 +1,5 @@
-//! The event stream (Server-Sent Events): each event once and in order, from the archive first, then live.
+//! The event stream (Server-Sent Events, SSE). It delivers each event once and in order: missed events from the archive
+//! first, then live ones.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -22,22 +23,26 @@ use crate::query::{Path, Query};
 use crate::session::{Session, Who};
 use crate::views::{EventView, ResetView};
 
-/// Events read from the archive at once.
+/// Events per read from the archive.
 const BATCH: usize = 500;
-/// Events waiting for one reader at most.
+/// Maximum number of events that are buffered for one client.
 const QUEUE: usize = 1024;
-/// Tells clients how long to wait before they come back, in milliseconds.
+/// The reconnection delay that the SSE `retry` field gives to clients.
 const RETRY: Duration = Duration::from_millis(1000);
 
-/// Where to begin.
+/// Where to resume the stream.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct From {
-    /// The last event that was seen, for clients that can't send `Last-Event-ID`.
+    /// The ID of the last event received, for clients that cannot send the `Last-Event-ID` header.
     last_event_id: Option<String>,
 }
 
-/// Events of all tenants and of the cluster, from now on or after `Last-Event-ID`.
+/// Stream all events
+///
+/// Sends the events of all tenants and of the cluster as Server-Sent Events, each once and in order. The stream starts
+/// now, or after `Last-Event-ID`. You can resume it at any node. If the requested events are older than those retained,
+/// the stream sends a `reset` event and ends.
 #[utoipa::path(get, path = "/v1/events", tag = "events",
     params(From, ("Last-Event-ID" = Option<String>, Header)),
     responses((status = 200, body = EventView, content_type = "text/event-stream")))]
@@ -51,7 +56,11 @@ pub(crate) async fn stream_all(
     open(&api, session, None, from, &headers)
 }
 
-/// A tenant's events, from now on or after `Last-Event-ID`.
+/// Stream a tenant's events
+///
+/// Sends the tenant's events as Server-Sent Events, each once and in order. The stream starts now, or after
+/// `Last-Event-ID`. You can resume it at any node. If the requested events are older than those retained, the stream
+/// sends a `reset` event and ends.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/events", tag = "events",
     params(("tenant" = String, Path), From, ("Last-Event-ID" = Option<String>, Header)),
     responses((status = 200, body = EventView, content_type = "text/event-stream")))]
@@ -77,7 +86,7 @@ fn open(
     let after = match given.or(from.last_event_id).as_deref().map(str::trim) {
         None | Some("") => None,
         Some(text) => {
-            let wrong = |_| Problem::bad_parameter("Last-Event-ID", "not an event id such as 120.0");
+            let wrong = |_| Problem::bad_parameter("Last-Event-ID", "expected an event ID such as 120.0");
             Some(text.parse().map_err(wrong)?)
         }
     };
@@ -99,22 +108,22 @@ fn open(
     Ok(Sse::new(messages).keep_alive(beat).into_response())
 }
 
-/// Brings events to one reader. Ends when the reader is gone or too slow: it comes back with `Last-Event-ID`.
+/// Forwards events to one client. It stops when the client disconnects or is too slow; the client then resumes with
+/// `Last-Event-ID`.
 struct Pump {
     api: Api,
     token_id: String,
     who: Who,
     tenant: Option<TenantId>,
-    /// The last event that was looked at.
+    /// The last event that was sent or filtered out.
     sent: Option<EventId>,
     to: mpsc::Sender<Message>,
 }
 
-/// The stream is over.
 struct Over;
 
 impl Pump {
-    /// `feed` was opened first, so that what the archive doesn't hold yet comes from there.
+    /// `feed` must be opened before the archive is read, so that it has the events that are not yet archived.
     async fn run(mut self, mut feed: Feed, resume: bool) -> Result<(), Over> {
         self.send(Message::default().comment("tandem").retry(RETRY)).await?;
         if resume {
@@ -158,7 +167,7 @@ impl Pump {
         }
     }
 
-    /// Sends those events that are after the last one and for this reader.
+    /// Sends the events that are new and that this client may see.
     async fn send_new(&mut self, events: &[Event]) -> Result<(), Over> {
         let view = self.api.cluster.view();
         self.may_read(&view)?;
@@ -178,7 +187,7 @@ impl Pump {
         Ok(())
     }
 
-    /// A stream lives no longer than its token.
+    /// Ends the stream if its token has been removed.
     fn may_read(&self, view: &State) -> Result<(), Over> {
         if view.index.claims.contains_key(&(Kind::Token, self.token_id.clone())) { Ok(()) } else { Err(Over) }
     }

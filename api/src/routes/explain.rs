@@ -1,4 +1,4 @@
-//! Why?
+//! Explains how Tandem would route and rate a call, for `tandem explain call`.
 
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -11,22 +11,25 @@ use crate::response::Answer;
 use crate::session::Session;
 use crate::views::ExplainedView;
 
-/// Steps that tell what the provider pays, and who its other tenants are: operators alone see them.
+/// Steps that reveal the provider's costs or its other tenants. Only operators see them.
 const OF_PROVIDER: [&str; 3] = ["carrier", "cap", "reseller"];
 
-/// Which call.
+/// The call to explain.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Asked {
-    /// The extension that calls.
+    /// The calling extension. Required.
     #[serde(default)]
     from: String,
-    /// What it dials.
+    /// The dialled number. Required.
     #[serde(default)]
     to: String,
 }
 
-/// What would become of a call that began now, and why. None is placed.
+/// Explain a call's routing
+///
+/// Shows how Tandem would route and rate the call now, step by step, without placing it. Only operators see the steps
+/// about carriers, spend caps and resellers.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/explain", tag = "calls",
     params(("tenant" = String, Path), Asked, Freshness), responses((status = 200, body = ExplainedView)))]
 pub(crate) async fn explain(
@@ -37,10 +40,10 @@ pub(crate) async fn explain(
 ) -> Result<Answer<ExplainedView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     if from.is_empty() || to.is_empty() {
-        return Err(Problem::bad_parameter("from", "say who calls (from), and what he dials (to)"));
+        return Err(Problem::bad_parameter("from", "both from (the calling extension) and to (the dialled number) are required"));
     }
     let explained = api.switch.explain(id, &from, &to);
-    let none = || Problem::unavailable("this node takes no calls: ask another one");
+    let none = || Problem::unavailable("this node does not handle calls; use another node");
     let mut explained = explained.ok_or_else(none)?;
     explained.steps.retain(|one| session.is_operator() || !OF_PROVIDER.contains(&one.step.as_str()));
     Ok(session.answer(explained))

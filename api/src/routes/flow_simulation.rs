@@ -1,4 +1,4 @@
-//! A callflow is tried before callers meet it.
+//! Simulates a call through a call flow (IVR), as a dry run.
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
@@ -15,24 +15,27 @@ use crate::query::Path;
 use crate::response::Answer;
 use crate::views::{RehearsalView, StepView};
 
-/// A callflow, and who calls it.
+/// A call flow to simulate, and the simulated caller's behaviour.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RehearsalBody {
-    /// As it would be saved; as it is when left out.
+    /// Call flow. An unsaved version to simulate. If omitted, the saved call flow is used.
     flow: Option<Callflow>,
-    /// What the tenant's clock shows, such as `2026-12-24T18:30`; as it is now when left out.
+    /// Local time. The date and time of the call in the tenant's time zone. If omitted, the current time.
+    /// Example: `"2026-12-24T18:30"`.
     at: Option<String>,
-    /// What the caller presses, such as `1` or `42#`: a key whenever he is waited for.
+    /// DTMF input. The keys that the caller presses, one each time the call flow waits for input. Example: `"42#"`.
     #[serde(default)]
     keys: String,
-    /// How it ends when phones ring; somebody answers when left out.
+    /// Dial result. Why the dialled phones do not answer. If omitted, one of them answers.
     unanswered: Option<Unanswered>,
-    /// What servers say that `http` steps ask: an outcome, or the first that the step knows. None is asked.
+    /// Webhook outcome. The outcome that `http` steps receive; no request is sent. If omitted, each step's first
+    /// outcome other than `failed`. Example: `"done"`.
     server: Option<String>,
 }
 
-/// Nobody answers, for this reason.
+/// Why a simulated call is not answered: `busy`, `no_answer` (the ring time expires) or `unreachable` (no phone can be
+/// reached).
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Unanswered {
@@ -41,7 +44,10 @@ pub(crate) enum Unanswered {
     Unreachable,
 }
 
-/// What a caller would go through, step by step. No call is placed, and nothing is saved.
+/// Simulate a call flow
+///
+/// Returns what a caller would go through, step by step. The simulation places no call, sends no HTTP request and saves
+/// nothing.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/flows/{key}/rehearsal", tag = "flows",
     params(("tenant" = String, Path), ("key" = String, Path)), request_body = RehearsalBody,
     responses((status = 200, body = RehearsalView)))]
@@ -53,16 +59,16 @@ pub(crate) async fn run(
     let (id, tenant) = session.tenant(&name_of_tenant)?;
     let saved = || session.view.find::<Callflow>(id, &name).cloned();
     let flow = body.flow.map(|flow| Callflow { name: name.clone(), ..flow }).or_else(saved);
-    let flow = flow.ok_or_else(|| Problem::not_found(format!("no flow {name}")))?;
-    // As it would be saved: what it names has to be there.
+    let flow = flow.ok_or_else(|| Problem::not_found(format!("no call flow {name}")))?;
+    // Validate as for saving: the resources that the call flow refers to must exist.
     flow.check().map_err(|Unfit { field, why }| Problem::invalid(field, why))?;
     session.view.check_changes([ConfigChange::put(name_of_tenant.as_str(), flow.clone())].iter())?;
     if !body.keys.bytes().all(|key| key.is_ascii_digit() || b"*#ABCD".contains(&key)) {
-        return Err(Problem::invalid("keys", "are 0 to 9, * and #"));
+        return Err(Problem::invalid("keys", "keys must contain only 0 to 9, *, # and A to D"));
     }
     let at = match body.at {
         Some(text) => text.parse::<DateTime>().map_err(|_| {
-            Problem::invalid("at", "is no time on a clock such as 2026-12-24T18:30".to_owned())
+            Problem::invalid("at", "expected a local time such as 2026-12-24T18:30".to_owned())
         })?,
         None => {
             let now = i64::try_from(api.cluster.now().0).ok();

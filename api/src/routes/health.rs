@@ -1,4 +1,4 @@
-//! What supervisors and Prometheus ask, without a token.
+//! Liveness and readiness probes, and the Prometheus endpoint. None needs a token.
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -9,20 +9,25 @@ use super::Shared;
 use crate::problem::Problem;
 use crate::response::Answer;
 
-/// All is well.
+/// A successful health check.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct Health {
-    /// `ok`
+    /// Status. Always `ok`. A failed check returns an error instead. Example: `"ok"`.
     status: &'static str,
 }
 
-/// The process is alive.
+/// Check liveness
+///
+/// Succeeds while the process runs. No token is required.
 #[utoipa::path(get, path = "/healthz", tag = "health", security(()), responses((status = 200, body = Health)))]
 pub(crate) async fn healthz(api: Shared) -> Answer<Health> {
     Answer::ok(api.cluster.view().position, Health { status: "ok" })
 }
 
-/// The node may take calls.
+/// Check readiness
+///
+/// Succeeds if the node can take calls and the cluster has a quorum. Otherwise it returns 503 with the reason. No token
+/// is required.
 #[utoipa::path(get, path = "/readyz", tag = "health", security(()), responses((status = 200, body = Health)))]
 pub(crate) async fn readyz(api: Shared) -> Result<Answer<Health>, Problem> {
     if api.is_stopping() {
@@ -30,12 +35,14 @@ pub(crate) async fn readyz(api: Shared) -> Result<Answer<Health>, Problem> {
     }
     api.switch.readiness().map_err(Problem::unavailable)?;
     if !api.cluster.has_quorum() {
-        return Err(Problem::unavailable("no quorum of nodes answers"));
+        return Err(Problem::unavailable("the cluster has no quorum"));
     }
     Ok(Answer::ok(api.cluster.view().position, Health { status: "ok" }))
 }
 
-/// Metrics in the text format of Prometheus.
+/// Get Prometheus metrics
+///
+/// Returns this node's metrics in the Prometheus text format. No token is required.
 #[utoipa::path(get, path = "/metrics", tag = "health", security(()),
     responses((status = 200, body = String, content_type = "text/plain")))]
 pub(crate) async fn metrics(api: Shared) -> Response {

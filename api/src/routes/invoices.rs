@@ -1,4 +1,4 @@
-//! Invoices of months that are over.
+//! Monthly invoices, as JSON and PDF.
 
 use std::ops::Bound;
 
@@ -20,7 +20,9 @@ use crate::views::{InvoiceDocumentView, InvoiceView};
 
 type Invoices = Result<Answer<List<InvoiceView>>, Problem>;
 
-/// The invoices of all tenants, in the order of their numbers.
+/// List all invoices
+///
+/// Returns the invoices of all tenants, ordered by invoice number.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, Freshness),
     responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Invoices {
@@ -28,7 +30,7 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
     read(&session, None, &page)
 }
 
-/// Those of a tenant.
+/// List a tenant's invoices
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices", tag = "money",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list(
@@ -49,7 +51,9 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoic
     Ok(session.answer(List { items, next_cursor }))
 }
 
-/// What stands on an invoice.
+/// Get an invoice
+///
+/// Returns the invoice with its full content: issuer, address, usage, plans, total and tax.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}", tag = "money",
     params(("tenant" = String, Path), ("number" = String, Path), Freshness),
     responses((status = 200, body = InvoiceDocumentView)))]
@@ -62,10 +66,12 @@ pub(crate) async fn show(
     Ok(session.answer(InvoiceDocumentView::of(&session.view, &invoice, document)))
 }
 
-/// The same as PDF, always with the same bytes.
+/// Download an invoice as PDF
+///
+/// The file is byte-identical each time.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/pdf", tag = "money",
     params(("tenant" = String, Path), ("number" = String, Path), Freshness),
-    responses((status = 200, description = "as it is printed", content_type = "application/pdf")))]
+    responses((status = 200, description = "The invoice as PDF", content_type = "application/pdf")))]
 pub(crate) async fn pdf(
     api: Shared,
     session: Session,
@@ -86,6 +92,6 @@ async fn find(
     let found = session.view.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == id);
     let invoice = found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))?;
     let bytes = api.cluster.file(invoice.document).await.map_err(|_| Problem::internal())?;
-    let bytes = bytes.ok_or_else(|| Problem::unavailable("no node that answers has the invoice"))?;
+    let bytes = bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))?;
     Ok((invoice.clone(), Document::read(&bytes).ok_or_else(Problem::internal)?))
 }

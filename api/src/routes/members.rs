@@ -1,4 +1,5 @@
-//! Members of the cluster: promoted, removed, made the leader. Each is written to the audit first, and may be asked for again.
+//! Cluster membership: promote, drain and remove nodes, and transfer Raft leadership. Each action is audited first, and
+//! is safe to repeat.
 
 use serde::Deserialize;
 use tandem_cluster::MemberError;
@@ -15,10 +16,12 @@ use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::{DrainView, node_name};
 
-/// Makes a learner a voter. A node that joins is promoted by itself once it has caught up.
+/// Promote a node to voter
+///
+/// Makes a Raft learner a voter. A joining node is promoted automatically once it has caught up.
 #[utoipa::path(post, path = "/v1/cluster/nodes/{node}/promote", tag = "cluster",
-    params(("node" = String, Path, description = "its name or id")),
-    responses((status = 204, description = "it votes")))]
+    params(("node" = String, Path, description = "The node's name or ID")),
+    responses((status = 204, description = "The node is a voter")))]
 pub(crate) async fn promote(
     api: Shared,
     Path(node): Path<String>,
@@ -27,10 +30,12 @@ pub(crate) async fn promote(
     change(&api, &session, &node, "promote node", async |id| api.cluster.promote(id).await).await
 }
 
-/// Hands leadership to a voter.
+/// Transfer Raft leadership
+///
+/// Makes this node the leader. It must be a voter.
 #[utoipa::path(post, path = "/v1/cluster/nodes/{node}/lead", tag = "cluster",
-    params(("node" = String, Path, description = "its name or id")),
-    responses((status = 204, description = "it leads")))]
+    params(("node" = String, Path, description = "The node's name or ID")),
+    responses((status = 204, description = "The node is the leader")))]
 pub(crate) async fn lead(
     api: Shared,
     Path(node): Path<String>,
@@ -40,20 +45,22 @@ pub(crate) async fn lead(
         .await
 }
 
-/// Why a node is emptied.
+/// Options for draining a node.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct DrainQuery {
-    /// What for; `cluster status` shows it.
+    /// Why the node is drained. `tandem cluster status` shows this text.
     #[serde(default)]
     reason: String,
 }
 
-/// Empties a node before maintenance: it takes no new calls and registrations, and its calls go to other nodes one by one.
-/// `-` is the node that is asked. A restart of the node ends it too.
+/// Drain a node
+///
+/// Prepares a node for maintenance. It accepts no new calls or registrations, and moves its calls to other nodes one by
+/// one. Draining lasts until you undrain or restart the node.
 #[utoipa::path(post, path = "/v1/cluster/nodes/{node}/drain", tag = "cluster",
-    params(("node" = String, Path, description = "its name or id, or `-`"), DrainQuery),
-    responses((status = 200, body = DrainView, description = "it is being emptied; `cluster status` counts its calls")))]
+    params(("node" = String, Path, description = "The node's name or ID, or `-` for the responding node"), DrainQuery),
+    responses((status = 200, body = DrainView, description = "The node is draining")))]
 pub(crate) async fn drain(
     api: Shared,
     Path(node): Path<String>,
@@ -63,10 +70,12 @@ pub(crate) async fn drain(
     set_draining(&api, session, key, &node, Some(reason)).await
 }
 
-/// A node that was emptied takes work again.
+/// Undrain a node
+///
+/// Lets a drained node accept calls and registrations again.
 #[utoipa::path(post, path = "/v1/cluster/nodes/{node}/undrain", tag = "cluster",
-    params(("node" = String, Path, description = "its name or id, or `-`")),
-    responses((status = 200, body = DrainView, description = "it takes work")))]
+    params(("node" = String, Path, description = "The node's name or ID, or `-` for the responding node")),
+    responses((status = 200, body = DrainView, description = "The node accepts calls and registrations")))]
 pub(crate) async fn undrain(
     api: Shared,
     Path(node): Path<String>,
@@ -94,11 +103,13 @@ async fn set_draining(
     Ok(Answer::ok(committed.position, DrainView { node, draining }))
 }
 
-/// Takes a node out for good: its identity never comes back, its calls end, its bindings go. Refused while it runs, and
-/// when those that stay and can be reached would make no quorum.
+/// Remove a node
+///
+/// Removes the node permanently: its ID can never rejoin, its calls end and its registrations are deleted. The request
+/// fails while the node is running, or if the remaining reachable nodes would not form a quorum.
 #[utoipa::path(delete, path = "/v1/cluster/nodes/{node}", tag = "cluster",
-    params(("node" = String, Path, description = "its name or id")),
-    responses((status = 204, description = "it is removed")))]
+    params(("node" = String, Path, description = "The node's name or ID")),
+    responses((status = 204, description = "The node is removed")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(node): Path<String>,
@@ -107,7 +118,7 @@ pub(crate) async fn remove(
     change(&api, &session, &node, "remove node", async |id| api.cluster.remove(id).await).await
 }
 
-/// What is common to all of them: who may, the audit, the change.
+/// Requires an operator, writes the audit record, and then makes the membership change.
 async fn change(
     api: &Api,
     session: &Session,
@@ -122,7 +133,7 @@ async fn change(
     Ok(Gone { position: api.cluster.applied() })
 }
 
-/// A node by its name, or by its id.
+/// Resolves a node's name or ID.
 fn named(view: &State, text: &str) -> Result<NodeId, Problem> {
     let by_name = view.nodes.records.values().find(|node| node.name == text).map(|node| node.id);
     by_name
@@ -134,6 +145,6 @@ fn refused(node: &str, error: MemberError) -> Problem {
     match error {
         MemberError::NoNode => Problem::not_found(format!("no node {node} in this cluster")),
         MemberError::Refused(why) => Problem::conflict(why),
-        MemberError::NoLeader => Problem::unavailable("no leader carried it out in time"),
+        MemberError::NoLeader => Problem::unavailable("timed out waiting for a Raft leader to make the change"),
     }
 }

@@ -1,4 +1,4 @@
-//! Files of tenants: the prompts that callers hear.
+//! Tenant files: audio prompts, and PDFs to send by fax.
 
 use std::io;
 
@@ -20,10 +20,12 @@ use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::ObjectView;
 
-/// How a PDF begins.
+/// The magic number of a PDF file.
 const PDF: &[u8] = b"%PDF-";
 
-/// The files of a tenant.
+/// List a tenant's files
+///
+/// Returns the uploaded audio prompts and fax documents.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects", tag = "objects",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<ObjectView>)))]
 pub(crate) async fn list(
@@ -34,10 +36,12 @@ pub(crate) async fn list(
     resources::list_as::<Object, ObjectView>(&session, &tenant, &page)
 }
 
-/// The bytes of a file.
+/// Download a file
+///
+/// Returns an audio prompt as WAV, or a fax document as PDF.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
     params(("tenant" = String, Path), ("name" = String, Path), Freshness),
-    responses((status = 200, description = "as it was given", content_type = "audio/wav")))]
+    responses((status = 200, description = "The file as it was uploaded", content_type = "audio/wav")))]
 pub(crate) async fn show(
     api: Shared,
     session: Session,
@@ -49,7 +53,9 @@ pub(crate) async fn show(
     file(&api, object.hash).await
 }
 
-/// Makes or replaces a file: a sound, WAV with PCM, A-law or mu-law; or a PDF, which can be sent as a fax.
+/// Upload a file
+///
+/// Creates or replaces an audio prompt (WAV with PCM, A-law or mu-law), or a PDF that can be sent as a fax.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
     params(("tenant" = String, Path), ("name" = String, Path)),
     request_body(content = Vec<u8>, content_type = "audio/wav"), responses((status = 200, body = ObjectView)))]
@@ -68,7 +74,7 @@ pub(crate) async fn put(
     checked.map_err(|error| Problem::invalid("body", error.to_string()))?;
     if !session.view.has_storage(id, length) {
         return Err(Problem::conflict(
-            "the tenant's storage is used up (`limits.storage_mb`): remove prompts or messages",
+            "the tenant's storage quota (`limits.storage_mb`) is used up; delete prompts, voicemail or recordings",
         ));
     }
     let hash = api.cluster.keep_file(bytes).await?;
@@ -80,10 +86,12 @@ pub(crate) async fn put(
     Ok(Answer::ok(done.position, ObjectView::from(&object)))
 }
 
-/// Removes a file. Refused while a callflow names it.
+/// Delete a file
+///
+/// Fails while a call flow refers to the file.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
     params(("tenant" = String, Path), ("name" = String, Path)),
-    responses((status = 204, description = "it is removed")))]
+    responses((status = 204, description = "The file is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(place): Path<(String, String)>,
@@ -92,14 +100,14 @@ pub(crate) async fn remove(
     resources::remove::<Object>(&api, place, order).await
 }
 
-/// The bytes of a sound or a PDF, part by part: whoever reads slowly holds no more than one.
+/// Streams a WAV or PDF file in chunks, so that a slow client holds only one chunk in memory.
 pub(super) async fn file(api: &Api, hash: FileHash) -> Result<Response, Problem> {
     let unreadable = |error: io::Error| {
-        tracing::error!(%hash, %error, "a file can't be read");
+        tracing::error!(%hash, %error, "cannot read a stored file");
         Problem::internal()
     };
     let first = api.cluster.file_part(hash, 0).await.map_err(unreadable)?;
-    let (length, first) = first.ok_or_else(|| Problem::unavailable("no node that answers has the file"))?;
+    let (length, first) = first.ok_or_else(|| Problem::unavailable("no reachable node has the file"))?;
     let media_type = if first.starts_with(PDF) { "application/pdf" } else { "audio/wav" };
     let cluster = api.cluster.clone();
     let parts = futures_util::stream::try_unfold(

@@ -1,4 +1,4 @@
-//! How calls of each model of desk phones sound.
+//! Audio quality (MOS, packet loss) by desk phone model.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use crate::response::Answer;
 use crate::session::Session;
 use crate::views::PhoneModelView;
 
-/// So many of the latest CDRs are looked through, a page at a time.
+/// The statistics cover the latest `PAGES` pages of `PAGE` CDRs.
 const PAGES: usize = 10;
 const PAGE: usize = 1_000;
 
@@ -30,7 +30,9 @@ struct Sum {
     loss_ppm: u64,
 }
 
-/// How the latest 10,000 calls sounded, by the model of their desk phones; the worst first.
+/// List audio quality by phone model
+///
+/// Returns the average MOS and packet loss of the latest 10,000 calls for each desk phone model, worst first.
 #[utoipa::path(get, path = "/v1/phone-models", tag = "devices", params(Freshness),
     responses((status = 200, body = List<PhoneModelView>)))]
 pub(crate) async fn list(api: Shared, session: Session) -> Result<Answer<List<PhoneModelView>>, Problem> {
@@ -50,7 +52,7 @@ fn summed(archive: &Archive, view: &State) -> Result<BTreeMap<Model, Sum>, Archi
         sums.entry(model.clone()).or_default().phones += 1;
         let Some(extension) = &device.extension else { continue };
         let known = models.entry((*tenant, extension)).or_insert_with(|| Some(model.clone()));
-        // Which of several it was, no CDR says.
+        // Skip an extension that has several models, because a CDR does not identify the device.
         *known = known.take().filter(|known| *known == model);
     }
     let mut query = CdrQuery { tenant: None, since: None, until: None, cursor: None, limit: PAGE };

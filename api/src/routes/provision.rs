@@ -1,4 +1,5 @@
-//! Desk phones fetch their settings here. One more vendor is one more template in `api/phones`, under the name by which its phones ask for it.
+//! Auto-provisioning of desk phones. To support another vendor, add a template to `api/phones`, named as its phones
+//! request the file.
 
 use std::collections::BTreeMap;
 
@@ -17,43 +18,46 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::token;
 
-/// The files of `api/phones`, by `vendor/name`.
+/// The templates in `api/phones`, by `vendor/name`.
 const TEMPLATES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/phones.rs"));
 
-/// Stands in a template's name for the phone's address.
+/// The placeholder for the MAC address in a template's name.
 const MAC: &str = "{mac}";
-/// The former password works for so long after the phone has fetched the new one: it may talk.
+/// How long the old SIP password stays valid after the phone has fetched the new one, because it may be on a call.
 const CHANGE_MS: u64 = 60_000;
 
-/// What any phone needs to know, whoever made it.
+/// The template variables, which are the same for all vendors.
 #[derive(Debug, Serialize)]
 struct Settings<'a> {
     mac: &'a str,
     name: &'a str,
     number: &'a str,
     domain: &'a str,
-    /// By which it proves itself.
+    /// The SIP authentication name.
     user: &'a str,
     password: String,
-    /// Hosts of the switch: the first ones are of different sites.
+    /// SIP server hosts. The first ones are in different sites.
     servers: Vec<&'a str>,
-    /// Where it finds its settings from now on.
+    /// The phone's permanent provisioning URL.
     url: String,
     keys: Vec<Key<'a>>,
 }
 
-/// A key with the lamp of a colleague.
+/// A BLF key.
 #[derive(Debug, Serialize)]
 struct Key<'a> {
     number: &'a str,
     name: &'a str,
 }
 
-/// The settings of a desk phone, as its maker wants them. `secret` is the token of a link that works once, or what the phone was told to
-/// use from then on.
+/// Fetch a desk phone's configuration
+///
+/// Phones call this route for auto-provisioning, and get the file in their vendor's format. `secret` is a one-time
+/// provisioning token, or the device secret from the permanent URL in the phone's configuration. An unknown phone or a
+/// wrong secret gets 404.
 #[utoipa::path(get, path = "/provision/{secret}/{file}", tag = "devices", security(()),
     params(("secret" = String, Path), ("file" = String, Path)),
-    responses((status = 200, description = "the file that the phone asks for", content_type = "text/plain")))]
+    responses((status = 200, description = "The configuration file", content_type = "text/plain")))]
 pub(crate) async fn settings(
     api: Shared,
     method: Method,
@@ -69,7 +73,7 @@ pub(crate) async fn settings(
     }
     let Admitted { template, owner, device, ticket } = admitted(&view, &file, &secret).map_err(refused)?;
     let text = rendered(&view, owner, device, &template).ok_or_else(|| refused("no_extension"))?;
-    // Who only looks whether it is there uses nothing up.
+    // A HEAD request does not consume the one-time token.
     if method == Method::GET {
         note(&api, &view, owner, device, ticket).await?;
     }
@@ -78,16 +82,16 @@ pub(crate) async fn settings(
     Ok(([(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, "no-store")], text).into_response())
 }
 
-/// A phone that showed a right secret.
+/// An authenticated provisioning request.
 struct Admitted<'a> {
     template: String,
     owner: TenantId,
     device: &'a Device,
-    /// The link that it came by, if it was not its own secret.
+    /// The one-time token, if the phone did not use its device secret.
     ticket: Option<&'a Token>,
 }
 
-/// Who asks for this file, or why he gets none.
+/// Identifies and authenticates the device. The error is the metric's `reason` label.
 fn admitted<'a>(view: &'a State, file: &str, secret: &str) -> Result<Admitted<'a>, &'static str> {
     let (template, owner, device) = asked(view, file).ok_or("unknown_phone")?;
     let ticket = token::find(view, secret).map(|(_, ticket)| ticket);
@@ -98,7 +102,7 @@ fn admitted<'a>(view: &'a State, file: &str, secret: &str) -> Result<Admitted<'a
     Ok(Admitted { template, owner, device, ticket })
 }
 
-/// Whether a phone was told this secret. When that has changed, it comes by the former one for the new one.
+/// Checks a device secret. The previous secret is valid too, because the phone needs it to fetch the new one.
 fn is_its(view: &State, owner: TenantId, device: &Device, secret: &str) -> bool {
     let is_present = device.secret.0.as_bytes().ct_eq(secret.as_bytes());
     let domain = view.tenant(owner).map_or("", |tenant| &tenant.domain);
@@ -106,7 +110,7 @@ fn is_its(view: &State, owner: TenantId, device: &Device, secret: &str) -> bool 
     is_present.into() || device.digests(view.time).skip(1).any(|former| *former == shown)
 }
 
-/// Which phone asks by this name, and by which template.
+/// Finds the template and the device for a requested file name.
 fn asked<'a>(view: &'a State, file: &str) -> Option<(String, TenantId, &'a Device)> {
     TEMPLATES.iter().find_map(|(template, _)| {
         let (vendor, name) = template.split_once('/')?;
@@ -135,10 +139,11 @@ fn rendered(view: &State, owner: TenantId, device: &Device, template: &str) -> O
     };
     let (_, source) = TEMPLATES.iter().find(|(name, _)| *name == template)?;
     let made = Environment::new().render_named_str(template, str::from_utf8(source).ok()?, settings);
-    made.inspect_err(|error| tracing::error!(template, %error, "a phone's settings can't be written")).ok()
+    made.inspect_err(|error| tracing::error!(template, %error, "cannot render a provisioning template")).ok()
 }
 
-/// SIP host and API of each node: one of each site in turn, so that a phone's second is elsewhere. Phones spread over them by their address.
+/// The SIP host and API URL of each full node, alternating between sites, so that a phone's backup server is in another
+/// site. The MAC address rotates the list, which spreads phones over the nodes.
 fn servers<'a>(view: &'a State, mac: &str) -> Vec<(&'a str, &'a str)> {
     let mut sites: BTreeMap<&str, Vec<(&str, &str)>> = BTreeMap::new();
     for node in view.nodes.records.values().filter(|node| node.role == Role::Full) {
@@ -157,7 +162,7 @@ fn servers<'a>(view: &'a State, mac: &str) -> Vec<(&'a str, &'a str)> {
     (0..longest).flat_map(|round| sites.iter().filter_map(move |nodes| nodes.get(round).copied())).collect()
 }
 
-/// The link is used up, and the former password goes.
+/// Records a fetch: consumes the one-time token, and shortens the old password's validity.
 async fn note(
     api: &Api,
     view: &State,

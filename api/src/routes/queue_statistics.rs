@@ -1,4 +1,4 @@
-//! Figures of queues and of those who serve them: of a time, hour by hour, as JSON or for a spreadsheet.
+//! Hourly queue (ACD) and agent statistics, as JSON or CSV.
 
 use std::collections::BTreeMap;
 
@@ -16,42 +16,46 @@ use crate::query::{Path, Query};
 use crate::session::Session;
 use crate::time::rfc3339;
 
-/// Which hours.
+/// The period and format of the statistics.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Span {
-    /// From the hour of this time on (RFC 3339); left out, from midnight where the tenant is.
+    /// Start of the period (RFC 3339), rounded down to the hour. If omitted, the last midnight in the tenant's time
+    /// zone.
     #[param(format = DateTime)]
     from: Option<String>,
-    /// Up to the last hour that begins before this time; left out, up to now.
+    /// End of the period (RFC 3339). Every hour that starts before this time is included. If omitted, now.
     #[param(format = DateTime)]
     to: Option<String>,
-    /// `csv`: a row for each hour, for a spreadsheet.
+    /// `json` (the default), or `csv` for one row per hour.
     format: Option<String>,
 }
 
-/// What was in a queue, or done by one of its agents.
+/// Call statistics of a queue or an agent.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FiguresView {
-    /// Callers who came; of an agent, those for whom he was rung.
+    /// Offered. Calls that entered the queue. For an agent, calls that rang the agent. Example: `120`.
     offered: u32,
-    /// Those who were answered.
+    /// Answered. Calls that were answered. Example: `110`.
     answered: u32,
-    /// Those who hung up before; of an agent, those whom he did not answer.
+    /// Abandoned. Calls whose caller hung up while waiting. For an agent, calls that the agent did not answer.
+    /// Example: `7`.
     abandoned: u32,
-    /// Those whose callflow went on without an answer.
+    /// Overflowed. Calls that left the queue unanswered and continued in their call flow. Example: `3`.
     overflowed: u32,
-    /// How many of a hundred that were not left early were answered as soon as the queue promises.
+    /// Service level. The percentage of finished waits that were answered within the queue's `answer_within`. `null`
+    /// for an agent, or if no wait has finished. Example: `85`.
     service_level_percent: Option<u32>,
-    /// How long those waited who were answered, on average.
+    /// Average speed of answer. The mean wait of answered calls (ASA), in seconds. Example: `14`.
     answer_speed_s: u64,
-    /// The longest of these waits.
+    /// Longest wait. The longest wait of an answered call, in seconds. Example: `95`.
     longest_wait_s: u64,
-    /// Talk, in all.
+    /// Talk time. The total talk time, in seconds. Example: `19800`.
     talk_s: u64,
-    /// Rest after it, in all.
+    /// Wrap-up time. The total wrap-up time, in seconds. Example: `1100`.
     wrap_up_s: u64,
-    /// How much of the time in which an agent was there he talked or rested after it.
+    /// Occupancy. The percentage of an agent's logged-in, unpaused time that was spent in talk and wrap-up. `null` for
+    /// a queue. Example: `72`.
     #[serde(skip_serializing_if = "Option::is_none")]
     occupancy_percent: Option<u64>,
 }
@@ -83,42 +87,45 @@ fn seconds(ms: u64) -> u64 {
     ms.saturating_add(500) / 1_000
 }
 
-/// A queue, or all queues and agents, over a time.
+/// A queue's statistics for a period, in total and by hour.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FiguresOfSpan {
-    /// The first hour's beginning.
+    /// From. The start of the first hour.
     #[schema(format = DateTime)]
     from: String,
-    /// The end.
+    /// To. The end of the period.
     #[schema(format = DateTime)]
     to: String,
-    /// Of the queue.
+    /// Totals. The queue's statistics for the whole period.
     #[serde(flatten)]
     all: FiguresView,
-    /// Hour by hour; those in which nothing was are left out.
+    /// Hours. The statistics of each hour. Hours without activity are omitted.
     hours: Vec<FiguresOfHour>,
 }
 
-/// An hour.
+/// A queue's statistics for one hour.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FiguresOfHour {
-    /// Its beginning.
+    /// Start. The start of the hour.
     #[schema(format = DateTime)]
     start: String,
+    /// Totals. The queue's statistics for this hour.
     #[serde(flatten)]
     all: FiguresView,
 }
 
-/// All queues and agents of a tenant.
+/// The statistics of a tenant's queues and agents for a period.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct FiguresOfAll {
-    /// Each queue by its name.
+    /// Queues. The totals of each queue, by queue name.
     queues: BTreeMap<String, FiguresView>,
-    /// Each agent by his extension.
+    /// Agents. The totals of each agent, by extension.
     agents: BTreeMap<String, FiguresView>,
 }
 
-/// What was in a queue.
+/// Get a queue's statistics
+///
+/// Returns the totals for a period and for each hour in it. Tandem keeps hourly statistics for 40 days.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/queues/{queue}/figures", tag = "queues",
     params(("tenant" = String, Path), ("queue" = String, Path), Span, Freshness),
     responses((status = 200, body = FiguresOfSpan)))]
@@ -145,7 +152,10 @@ pub(crate) async fn of_queue(
     Ok(session.answer(span).into_response())
 }
 
-/// What all queues and their agents did.
+/// Get queue and agent statistics
+///
+/// Returns the totals of each queue and each agent for a period. As CSV, it returns one row per hour for each of them.
+/// Users see only their own statistics, and supervisors those of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/agents/figures", tag = "queues",
     params(("tenant" = String, Path), Span, Freshness), responses((status = 200, body = FiguresOfAll)))]
 pub(crate) async fn of_tenant(
@@ -184,7 +194,7 @@ fn wants_csv(span: &Span) -> Result<bool, Problem> {
     match span.format.as_deref() {
         None | Some("json") => Ok(false),
         Some("csv") => Ok(true),
-        Some(_) => Err(Problem::bad_parameter("format", "neither json nor csv")),
+        Some(_) => Err(Problem::bad_parameter("format", "format must be json or csv")),
     }
 }
 
@@ -194,15 +204,15 @@ fn bounds(session: &Session, tenant: TenantId, span: &Span) -> Result<(ClusterTi
     let from = moment("from", span.from.as_deref())?.unwrap_or_else(|| midnight(now, zone));
     let to = moment("to", span.to.as_deref())?.unwrap_or(now);
     if to < from {
-        return Err(Problem::bad_parameter("to", "before `from`"));
+        return Err(Problem::bad_parameter("to", "`to` must not be before `from`"));
     }
-    // An hour that has begun counts whole.
+    // Statistics are hourly, so round the start down.
     Ok((ClusterTime(from.0 - from.0 % HOUR_MS), to))
 }
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// When the present day began in this zone.
+/// The start of the current day in this time zone.
 fn midnight(now: ClusterTime, zone: &str) -> ClusterTime {
     let at = i64::try_from(now.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     let zoned = at.map(|at| at.to_zoned(TimeZone::get(zone).unwrap_or(TimeZone::UTC)));
@@ -210,7 +220,7 @@ fn midnight(now: ClusterTime, zone: &str) -> ClusterTime {
     began.and_then(|ms| u64::try_from(ms).ok()).map_or(now, ClusterTime)
 }
 
-/// A row for each hour of each queue and agent.
+/// Renders one row per hour for each queue and agent.
 fn csv(rows: &[(ClusterTime, Subject, QueueFigures)]) -> Response {
     let mut text = String::from(
         "start,queue,agent,offered,answered,abandoned,overflowed,service_level_percent,answer_speed_s,longest_wait_s,talk_s,\

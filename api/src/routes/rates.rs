@@ -1,4 +1,4 @@
-//! Imported price lists: versions of rate decks.
+//! Rate deck versions: CSV import, listing and rollback.
 
 use std::time::Duration;
 
@@ -22,31 +22,36 @@ use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{PriceChangeView, RateImportView, RateVersionView};
 
-/// How a price list is read.
+/// Options for a rate deck import.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Import {
-    /// From when on it counts (RFC 3339); at once when left out.
+    /// When the rates take effect (RFC 3339). It must not be in the past. If omitted, they are in effect when the
+    /// request returns.
     #[param(format = DateTime)]
     since: Option<String>,
-    /// Only say what would become of the prices.
+    /// Report the price changes without importing.
     #[serde(default)]
     dry_run: bool,
-    /// Which columns mean what, where their names don't tell: `per_minute=Rate USD,prefix=Ziffern`.
+    /// Comma-separated mappings for headers that Tandem does not recognise, such as `per_minute=Rate
+    /// USD,prefix=Digits`. Use `ignore=HEADER` to skip a column.
     #[serde(default)]
     map: String,
 }
 
-/// Versions that a deck keeps; the oldest goes when there are more.
+/// Current and past versions that an import keeps. It deletes the older ones.
 const KEPT: usize = 12;
-/// So much later a list counts that should count at once: by then all nodes have read it.
+/// Delay before an immediate import takes effect, so that all nodes have loaded it.
 const READ_MS: u64 = 1_500;
-/// Another node's cluster time may be so far behind.
+/// How far another node's cluster time may lag.
 const SKEW_MS: u64 = 100;
-/// Changes that are listed.
+/// Maximum number of price changes in the response.
 const SHOWN: usize = 1_000;
 
-/// Reads a price list in CSV and makes it a deck's version. All its rows are taken, or none.
+/// Import rates from CSV
+///
+/// Creates a new version of the rate deck, and returns how its prices differ from those that it replaces. The file
+/// needs a header row, and its columns can be in any order. One invalid row rejects the whole file.
 #[utoipa::path(post, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
     params(("key" = String, Path), Import), request_body(content = String, content_type = "text/csv"),
     responses((status = 200, body = RateImportView)))]
@@ -62,11 +67,11 @@ pub(crate) async fn import(
     let since = match since.as_deref() {
         None => now.plus_ms(READ_MS),
         Some(text) => parse_rfc3339(text).ok_or_else(|| {
-            Problem::bad_parameter("since", "not an RFC 3339 time such as 2027-01-01T00:00:00Z")
+            Problem::bad_parameter("since", "expected an RFC 3339 time such as 2027-01-01T00:00:00Z")
         })?,
     };
     if since < now {
-        return Err(Problem::bad_parameter("since", "is over: calls were charged by another list then"));
+        return Err(Problem::bad_parameter("since", "since must not be in the past: earlier calls were already rated"));
     }
     let named: Vec<String> = map.split(',').filter(|pair| !pair.is_empty()).map(str::to_owned).collect();
     let PriceList { rates, unread } =
@@ -90,7 +95,7 @@ pub(crate) async fn import(
     changes.extend(in_force.skip(KEPT).map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
     let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
     if is_at_once {
-        // The next call has its prices, and a rollback takes this version back.
+        // Wait until the version is in effect, so that the next call uses it and a rollback withdraws it.
         tokio::time::sleep(Duration::from_millis(since.plus_ms(SKEW_MS).since_ms(api.cluster.now()))).await;
     }
     Ok(Answer::ok(done.position, view))
@@ -98,17 +103,17 @@ pub(crate) async fn import(
 
 fn known<'a>(view: &'a State, deck: &str) -> Result<&'a RateDeck, Problem> {
     let found = view.find::<RateDeck>(TenantId::PROVIDER, deck);
-    found.ok_or_else(|| Problem::not_found(format!("no rate deck {deck}: make it by `tandem apply`")))
+    found.ok_or_else(|| Problem::not_found(format!("no rate deck {deck}; create it with `tandem apply`")))
 }
 
-/// The prices that would hold at a time without the new ones.
+/// The rates that would apply at `at` without this import.
 async fn before(api: &Api, view: &State, deck: &str, at: ClusterTime) -> Result<Rates, Problem> {
     let Some(table) = view.rate_tables(deck).find(|table| table.since <= at) else {
         return Ok(known(view, deck)?.rates.iter().cloned().collect());
     };
     let bytes = api.cluster.file(table.file).await.map_err(|_| Problem::internal())?;
     let bytes =
-        bytes.ok_or_else(|| Problem::unavailable("no node that answers has the former price list"))?;
+        bytes.ok_or_else(|| Problem::unavailable("no reachable node has the previous version of the rate deck"))?;
     let rules = tandem_encoding::Rules(tandem_state::tables::NEWEST_APPLY_VERSION);
     blocking(move || tandem_encoding::decode(&bytes, rules)).await?.map_err(|_| Problem::internal())
 }
@@ -132,7 +137,9 @@ fn compared(rates: &Rates, former: &Rates) -> RateImportView {
     view
 }
 
-/// The versions of a deck, the latest first.
+/// List a rate deck's versions
+///
+/// Returns the imported versions, latest first.
 #[utoipa::path(get, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
     params(("key" = String, Path), Freshness), responses((status = 200, body = List<RateVersionView>)))]
 pub(crate) async fn versions(
@@ -152,10 +159,12 @@ pub(crate) async fn versions(
     Ok(session.answer(List { items, next_cursor: None }))
 }
 
-/// Takes a version back: the one before it counts again, for calls that begin from now on.
+/// Withdraw a rate deck version
+///
+/// Rolls back an import. If the version is in effect, the previous one applies again to new calls.
 #[utoipa::path(delete, path = "/v1/rate-decks/{key}/versions/{version}", tag = "rate_decks",
     params(("key" = String, Path), ("version" = String, Path)),
-    responses((status = 204, description = "it is taken back")))]
+    responses((status = 204, description = "The version is withdrawn")))]
 pub(crate) async fn remove(
     api: Shared,
     Path((deck, version)): Path<(String, String)>,

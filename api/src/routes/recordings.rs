@@ -1,4 +1,4 @@
-//! Recorded calls, and whether a call is recorded.
+//! Call recording: list, download and delete recordings, and start or pause recording of an active call.
 
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
@@ -16,16 +16,18 @@ use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::RecordingView;
 
-/// Whether a call is recorded.
+/// The recording state of a call.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Taped {
-    /// From now on, or no longer: card numbers are said in pauses. Where a limit is reached it stays `false`, and the event `recording.refused`
-    /// says which.
+    /// Recording. `true` starts or resumes recording, and `false` pauses it, for example while a card number is read
+    /// out. If a quota is reached, it stays `false` and the event `recording.refused` names the quota.
     recording: bool,
 }
 
-/// The recorded calls of a tenant, the oldest first. Users see their own, supervisors those of their queues.
+/// List a tenant's recordings
+///
+/// Returns call recordings, oldest first. Users see their own, and supervisors those of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RecordingView>)))]
 pub(crate) async fn list(
@@ -36,7 +38,7 @@ pub(crate) async fn list(
     resources::list_as::<Recording, RecordingView>(&session, &tenant, &page)
 }
 
-/// What is known of a recording.
+/// Get a recording's details
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}", tag = "recordings",
     params(("tenant" = String, Path), ("id" = String, Path), Freshness),
     responses((status = 200, body = RecordingView)))]
@@ -47,10 +49,13 @@ pub(crate) async fn show(
     Ok(session.answer(resources::find::<Recording>(&session, &tenant, &id)?.into()))
 }
 
-/// What was said, each party in a channel of his own. That somebody listens is written into the audit first.
+/// Download a recording
+///
+/// Returns stereo audio with one channel for each party. The access is written to the audit log before any audio is
+/// sent.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}/sound", tag = "recordings",
     params(("tenant" = String, Path), ("id" = String, Path), Freshness),
-    responses((status = 200, description = "mu-law, 8 kHz, two channels", content_type = "audio/wav")))]
+    responses((status = 200, description = "WAV: mu-law, 8 kHz, stereo", content_type = "audio/wav")))]
 pub(crate) async fn sound(
     api: Shared,
     session: Session,
@@ -61,10 +66,12 @@ pub(crate) async fn sound(
     objects::file(&api, sound).await
 }
 
-/// Removes a recording, and what was said.
+/// Delete a recording
+///
+/// Deletes the recording and its audio.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/recordings/{id}", tag = "recordings",
     params(("tenant" = String, Path), ("id" = String, Path)),
-    responses((status = 204, description = "it is removed")))]
+    responses((status = 204, description = "The recording is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(place): Path<(String, String)>,
@@ -73,7 +80,9 @@ pub(crate) async fn remove(
     resources::remove::<Recording>(&api, place, order).await
 }
 
-/// Has a call recorded that talks, or pauses that.
+/// Start or pause call recording
+///
+/// The call must be connected. The response has the resulting state.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/calls/{id}/recording", tag = "recordings",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = Taped, responses((status = 200, body = Taped)))]
 pub(crate) async fn tape(

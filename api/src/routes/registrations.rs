@@ -1,4 +1,4 @@
-//! Registrations of phones.
+//! SIP registrations (bindings) and their reachability.
 
 use std::ops::Bound;
 
@@ -17,7 +17,9 @@ use crate::views::RegistrationView;
 type Registrations = Result<Answer<List<RegistrationView>>, Problem>;
 type Place = (TenantId, String, BindingKey);
 
-/// Registrations of all tenants.
+/// List all registrations
+///
+/// Returns the registered SIP contacts of all tenants.
 #[utoipa::path(get, path = "/v1/registrations", tag = "registrations", params(PageQuery, Freshness),
     responses((status = 200, body = List<RegistrationView>)))]
 pub(crate) async fn list_all(api: Shared, session: Session, Query(page): Query<PageQuery>) -> Registrations {
@@ -25,7 +27,9 @@ pub(crate) async fn list_all(api: Shared, session: Session, Query(page): Query<P
     read(&api, &session, None, &page).await
 }
 
-/// A tenant's registrations.
+/// List a tenant's registrations
+///
+/// Returns the registered SIP contacts, with their expiry and reachability.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations", tag = "registrations",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RegistrationView>)))]
 pub(crate) async fn list(

@@ -1,4 +1,4 @@
-//! Calls that were charged by a wrong price list: their accounts get or pay the difference.
+//! Re-rates calls after a rate deck is corrected, and posts the differences to the ledger.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,34 +21,38 @@ use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{RerateView, RerateViewItem};
 
-/// Which calls, and why.
+/// A request to re-rate the calls of a period.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RerateBody {
-    /// Those that began then or later.
+    /// From. Calls that started at or after this time are re-rated.
     #[schema(format = DateTime)]
     since: String,
-    /// And before this; up to now when left out.
+    /// Until. Calls that started before this time are re-rated. If omitted, now.
     #[serde(default)]
     #[schema(format = DateTime)]
     until: Option<String>,
-    /// It stands in the ledger.
+    /// Reason. Free text that is stored in the ledger entries.
+    /// Example: `"corrected mobile rates"`.
     reason: String,
-    /// Only say what would change.
+    /// Dry run. Report the differences without posting them.
     #[serde(default)]
     dry_run: bool,
 }
 
-/// CDRs that are read at once.
+/// CDRs per read from the archive.
 const PAGE: usize = 1_000;
-/// Calls that are listed.
+/// Maximum number of calls in the response.
 const SHOWN: usize = 1_000;
-/// What was applied is readable within this time.
+/// Maximum wait for applied ledger entries to reach the archive.
 const READABLE: Duration = Duration::from_secs(3);
 const LOOK: Duration = Duration::from_millis(50);
 
-/// Rates calls anew by the price lists of now. Each account gets or pays the difference to what the call has cost it so far; the CDRs stay
-/// as they are, and so do calls that were refunded. Asked again, it changes nothing more. The operator's.
+/// Re-rate a tenant's calls
+///
+/// Rates the calls of a period again with the current rate decks, and credits or charges the difference to the tenant
+/// and its reseller. CDRs are not changed, and calls with a refund are skipped. Repeating the request posts nothing
+/// more. Only operators may do this.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/rerate", tag = "money", params(("tenant" = String, Path)),
     request_body = RerateBody, responses((status = 200, body = RerateView)))]
 pub(crate) async fn rerate(
@@ -59,13 +63,13 @@ pub(crate) async fn rerate(
     let (id, _) = session.tenant(&tenant)?;
     session.operator()?;
     let time = |name: &'static str, text: &str| {
-        let odd = || Problem::invalid(name, "is no RFC 3339 time such as 2027-01-01T00:00:00Z");
+        let odd = || Problem::invalid(name, "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
         parse_rfc3339(text).ok_or_else(odd)
     };
     let since = time("since", &body.since)?;
     let until = body.until.as_deref().map(|until| time("until", until)).transpose()?;
     if until.is_some_and(|until| until <= since) {
-        return Err(Problem::invalid("until", "is not after `since`"));
+        return Err(Problem::invalid("until", "`until` must be after `since`"));
     }
     let after = session.view.billing.accounts.get(&id).map(|account| account.corrected);
     let none = || Problem::not_found(format!("tenant {tenant} has no account: its calls are not charged"));
@@ -78,7 +82,7 @@ pub(crate) async fn rerate(
     let found = blocking(move || rated(&known, id, &payers, during)).await??;
     let Rated { looked_at, changes } = found;
     if changes.len() > CORRECTIONS_MAX {
-        let why = format!("has more than {CORRECTIONS_MAX} calls with another price: take a shorter time");
+        let why = format!("more than {CORRECTIONS_MAX} calls would change price; choose a shorter period");
         return Err(Problem::invalid("since", why));
     }
     let view = shown(&session.view, looked_at, &changes);
@@ -91,7 +95,7 @@ pub(crate) async fn rerate(
     Ok(Answer::ok(done.position, view))
 }
 
-/// Waits until the archive has all of an account's ledger that the session's view has.
+/// Waits until the archive has all of the account's ledger entries that the session's view counts.
 async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(), Problem> {
     let entries = session.view.billing.accounts.get(&payer).map_or(0, |account| account.entries);
     let deadline = tokio::time::Instant::now() + READABLE;
@@ -102,7 +106,7 @@ async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(
             return Ok(());
         }
         if tokio::time::Instant::now() > deadline {
-            return Err(Problem::unavailable("this node has not written down all entries yet: ask again"));
+            return Err(Problem::unavailable("this node has not archived all ledger entries yet; try again"));
         }
         tokio::time::sleep(LOOK).await;
     }
@@ -110,7 +114,7 @@ async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(
 
 struct Rated {
     looked_at: u64,
-    /// Each with what the call costs now.
+    /// Each correction, with the call's new cost.
     changes: Vec<(Correction, Money)>,
 }
 
@@ -128,7 +132,7 @@ fn rated(
             let row = (*payer, entry.cdr);
             match entry.kind {
                 EntryKind::Call => *charged.entry(row).or_default() -= entry.amount.0,
-                // Somebody has put that right already.
+                // A refund has already corrected this call.
                 EntryKind::Refund => drop(refunded.insert(row)),
                 _ => {}
             }

@@ -1,4 +1,5 @@
-//! The configuration. Each noun of [`tandem_state::config`] has the same operations here.
+//! Generic CRUD routes for configuration resources. Each resource type of [`tandem_state::config`] gets the same list,
+//! get, put and delete operations.
 
 use std::ops::Bound;
 
@@ -19,7 +20,7 @@ use crate::query::{Path, Query};
 use crate::response::{Answer, Gone};
 use crate::session::Session;
 
-/// What of an object is given in the body.
+/// A resource's fields as a request body gives them.
 type Fields = Map<String, Value>;
 
 macro_rules! paths {
@@ -29,7 +30,7 @@ macro_rules! paths {
                 use super::*;
 
                 #[utoipa::path(get, path = concat!("/v1/tenants/{tenant}/", stringify!($list)),
-                    tag = stringify!($list), summary = concat!("The ", stringify!($list), " of a tenant."),
+                    tag = stringify!($list), summary = concat!("List the ", stringify!($list), " of a tenant"),
                     params(("tenant" = String, Path), PageQuery, Freshness),
                     responses((status = 200, body = List<$type>)))]
                 pub(super) async fn list(
@@ -41,7 +42,7 @@ macro_rules! paths {
                 }
 
                 #[utoipa::path(get, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list), summary = concat!("One of the ", stringify!($list), " of a tenant."),
+                    tag = stringify!($list), summary = concat!("Get one of the ", stringify!($list), " of a tenant"),
                     params(("tenant" = String, Path), ("key" = String, Path), Freshness),
                     responses((status = 200, body = $type)))]
                 pub(super) async fn show(
@@ -52,8 +53,8 @@ macro_rules! paths {
                 }
 
                 #[utoipa::path(put, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list), summary = concat!("Makes or replaces one of the ", stringify!($list), "."),
-                    description = "Its key may be left out of the body: the path says it.",
+                    tag = stringify!($list), summary = concat!("Create or replace one of the ", stringify!($list), " of a tenant"),
+                    description = "The body may omit the key, which is in the path. Read-only fields are ignored.",
                     params(("tenant" = String, Path), ("key" = String, Path)), request_body = $type,
                     responses((status = 200, body = $type)))]
                 pub(super) async fn put(
@@ -65,10 +66,10 @@ macro_rules! paths {
                 }
 
                 #[utoipa::path(delete, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list), summary = concat!("Removes one of the ", stringify!($list), "."),
-                    description = "Refused while something else refers to it.",
+                    tag = stringify!($list), summary = concat!("Delete one of the ", stringify!($list), " of a tenant"),
+                    description = "Fails while another resource refers to it.",
                     params(("tenant" = String, Path), ("key" = String, Path)),
-                    responses((status = 204, description = "it is removed")))]
+                    responses((status = 204, description = "The resource is deleted")))]
                 pub(super) async fn remove(
                     api: Shared,
                     Path(place): Path<(String, String)>,
@@ -79,7 +80,7 @@ macro_rules! paths {
             }
         )*
 
-        /// Adds the paths of all nouns of tenants.
+        /// Adds the routes of all tenant resource types.
         fn add_of_tenants(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
             router$(
                 .routes(routes!($list::list))
@@ -87,7 +88,7 @@ macro_rules! paths {
             )*
         }
 
-        /// What is shown beside a noun's own fields, by the noun's schema: numbers, and lists.
+        /// The read-only fields of each resource type, by schema name: counters and live state.
         pub(crate) fn figures() -> impl Iterator<Item = (String, &'static [Figure], &'static [Live])> {
             let tenant = (<Tenant as utoipa::ToSchema>::name().into_owned(), Tenant::FIGURES, Tenant::LIVE);
             [tenant, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::FIGURES, $type::LIVE)),*].into_iter()
@@ -97,7 +98,7 @@ macro_rules! paths {
 
 tandem_state::for_each_belonging!(paths);
 
-/// A path as the API has it: `rate_decks` are at `/v1/rate-decks`.
+/// Replaces underscores in a path with dashes at compile time: `rate_decks` is served at `/v1/rate-decks`.
 macro_rules! dashed {
     ($path:expr) => {{
         const BYTES: [u8; $path.len()] = with_dashes($path);
@@ -108,7 +109,7 @@ macro_rules! dashed {
     }};
 }
 
-#[expect(clippy::indexing_slicing, reason = "the compiler runs it, and would say so")]
+#[expect(clippy::indexing_slicing, reason = "evaluated at compile time, so a bad index fails the build")]
 const fn with_dashes<const N: usize>(path: &str) -> [u8; N] {
     let (mut bytes, mut at) = ([0; N], 0);
     while at < N {
@@ -128,7 +129,7 @@ macro_rules! paths_of_provider {
                 const ONE: &str = dashed!(concat!("/v1/", stringify!($list), "/{key}"));
 
                 #[utoipa::path(get, path = LIST, tag = stringify!($list),
-                    summary = concat!("The provider's ", stringify!($list), "."), params(PageQuery, Freshness),
+                    summary = concat!("List the ", stringify!($list), " of the provider"), params(PageQuery, Freshness),
                     responses((status = 200, body = List<$type>)))]
                 pub(super) async fn list(
                     session: Session,
@@ -138,7 +139,7 @@ macro_rules! paths_of_provider {
                 }
 
                 #[utoipa::path(get, path = ONE, tag = stringify!($list),
-                    summary = concat!("One of the provider's ", stringify!($list), "."),
+                    summary = concat!("Get one of the ", stringify!($list), " of the provider"),
                     params(("key" = String, Path), Freshness), responses((status = 200, body = $type)))]
                 pub(super) async fn show(
                     session: Session,
@@ -148,8 +149,8 @@ macro_rules! paths_of_provider {
                 }
 
                 #[utoipa::path(put, path = ONE, tag = stringify!($list),
-                    summary = concat!("Makes or replaces one of the ", stringify!($list), "."),
-                    description = "Its key may be left out of the body: the path says it.",
+                    summary = concat!("Create or replace one of the ", stringify!($list), " of the provider"),
+                    description = "The body may omit the key, which is in the path. Read-only fields are ignored.",
                     params(("key" = String, Path)), request_body = $type, responses((status = 200, body = $type)))]
                 pub(super) async fn put(
                     api: Shared,
@@ -160,9 +161,9 @@ macro_rules! paths_of_provider {
                 }
 
                 #[utoipa::path(delete, path = ONE, tag = stringify!($list),
-                    summary = concat!("Removes one of the ", stringify!($list), "."),
-                    description = "Refused while something else refers to it.", params(("key" = String, Path)),
-                    responses((status = 204, description = "it is removed")))]
+                    summary = concat!("Delete one of the ", stringify!($list), " of the provider"),
+                    description = "Fails while another resource refers to it.", params(("key" = String, Path)),
+                    responses((status = 204, description = "The resource is deleted")))]
                 pub(super) async fn remove(
                     api: Shared,
                     Path(key): Path<String>,
@@ -173,7 +174,7 @@ macro_rules! paths_of_provider {
             }
         )*
 
-        /// Adds the paths of all nouns.
+        /// Adds the routes of all resource types.
         pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
             add_of_tenants(router)$(
                 .routes(routes!($list::list))
@@ -183,7 +184,7 @@ macro_rules! paths_of_provider {
     };
 }
 
-/// Users are in both lists, so one has a module of its own.
+/// A separate module, because `users` is both a tenant and a provider resource.
 mod of_provider {
     use super::*;
 
@@ -192,10 +193,10 @@ mod of_provider {
 
 pub(crate) use of_provider::add_to;
 
-/// The name of the owner of what is in no tenant.
+/// The tenant name that stands for the provider's own resources.
 const PROVIDER: &str = "";
 
-/// Whose things are asked for, and his SIP domain.
+/// Checks access to a tenant or the provider, and returns its ID and SIP domain.
 fn owner<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
     if tenant == PROVIDER {
         session.operator()?;
@@ -213,7 +214,7 @@ pub(super) fn list<T: Listed>(
     listed::<T, _>(session, owner, page, |one| shown_to(session, owner, one))
 }
 
-/// The list of a noun that has a view of its own.
+/// Lists a resource type that has its own view type.
 pub(super) fn list_as<T: Listed, V: for<'a> From<&'a T>>(
     session: &Session,
     tenant: &str,
@@ -245,7 +246,7 @@ fn is_his<T: Listed>(session: &Session, one: &T) -> bool {
         && one.queue().is_none_or(|queue| session.who.sees_queue(queue))
 }
 
-/// One that somebody may see: others are not there for him.
+/// Finds a resource that the session may see. Any other gets 404.
 pub(super) fn find<'a, T: Listed>(session: &'a Session, tenant: &str, key: &str) -> Result<&'a T, Problem> {
     let (tenant, _) = owner(session, tenant)?;
     let one = session.view.find::<T>(tenant, &T::plain_key(key)).filter(|one| is_his(session, *one));
@@ -267,7 +268,7 @@ pub(super) async fn put<T: Listed>(
     Change { session, key: once, body }: Change<Fields>,
 ) -> Result<Answer<Value>, Problem> {
     let known = match owner(&session, &tenant) {
-        // It is about to be made.
+        // The tenant is being created.
         Err(_) if T::IS_TENANT && session.operator().is_ok() => None,
         known => Some(known?),
     };
@@ -288,7 +289,7 @@ pub(super) async fn put<T: Listed>(
     if let Some(feature) =
         known.and_then(|(id, _)| session.view.lacks(id, &one)).filter(|_| session.operator().is_err())
     {
-        let why = format!("has a {feature} step, and none of your plans comes with that");
+        let why = format!("the {feature} step is not included in any of the tenant's plans");
         return Err(Problem::invalid("steps", why));
     }
     let domain = known.map_or("", |(_, domain)| domain);
@@ -304,7 +305,7 @@ pub(super) async fn put<T: Listed>(
     let done = carry_out(api, &session, once, Command::Configure { changes }).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
-    let id = id.ok_or_else(|| Problem::conflict("the tenant was removed at the same time"))?;
+    let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
     Ok(Answer::ok(done.position, shown(&view, *id, &one)))
 }
 
@@ -313,7 +314,7 @@ pub(super) async fn remove<T: Listed>(
     (tenant, key): (String, String),
     Order { session, key: once }: Order,
 ) -> Result<Gone, Problem> {
-    // A tenant may be gone by an earlier request with the same Idempotency-Key.
+    // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
     if !T::IS_TENANT || session.operator().is_err() {
         owner(&session, &tenant)?;
     }
@@ -334,20 +335,20 @@ pub(super) async fn remove<T: Listed>(
     Ok(Gone { position: done.position })
 }
 
-/// The object of a body that may leave out its key, as the path has it, and may have what is only shown: who changes what was
-/// read sends it all.
+/// Parses a resource from a body. The key comes from the path. Read-only fields are dropped, so that a client can send
+/// back what it has read.
 fn named<T: Listed>(mut body: Fields, key: String) -> Result<T, Problem> {
     T::FIGURES.iter().for_each(|figure| drop(body.remove(figure.name)));
     let own = serde_json::to_value(T::default()).unwrap_or_default();
     T::LIVE.iter().filter(|live| own.get(live.name).is_none()).for_each(|live| drop(body.remove(live.name)));
     if body.get(T::KEY).is_some_and(|given| given.as_str().map(T::plain_key) != Some(T::plain_key(&key))) {
-        return Err(Problem::invalid(T::KEY, format!("{} is another than in the path", T::KEY)));
+        return Err(Problem::invalid(T::KEY, format!("{} in the body differs from the path", T::KEY)));
     }
     body.insert(T::KEY.to_owned(), Value::String(key));
     serde_json::from_value(Value::Object(body)).map_err(|error| unfit(&error))
 }
 
-/// What somebody sees of one: of a colleague's, a user not all.
+/// Serialises a resource for this session. Users do not see the private fields of other extensions.
 fn shown_to<T: Listed>(session: &Session, tenant: TenantId, one: &T) -> Value {
     let mut shown = shown(&session.view, tenant, one);
     if let Some(fields) = shown.as_object_mut().filter(|_| session.only().is_some_and(|own| own != one.key()))
@@ -357,7 +358,7 @@ fn shown_to<T: Listed>(session: &Session, tenant: TenantId, one: &T) -> Value {
     shown
 }
 
-/// Without secrets, with what it uses now.
+/// Serialises a resource without its secrets, and adds its counters.
 pub(super) fn shown<T: Listed>(state: &State, tenant: TenantId, one: &T) -> Value {
     let mut one = one.clone();
     one.conceal();

@@ -1,4 +1,4 @@
-//! CDRs of lost nodes, brought in by `tandem salvage`.
+//! Imports the CDRs that `tandem salvage` recovers from a lost node's data directory.
 
 use serde::Deserialize;
 use tandem_state::{Cdr, Command, Refusal};
@@ -12,29 +12,33 @@ use crate::response::Answer;
 use crate::session::Session;
 use crate::views::SalvageView;
 
-/// CDRs in one request.
+/// Maximum number of CDRs per request.
 const CDRS_MAX: usize = 256;
 
-/// CDRs as a node stored them.
+/// CDRs that were recovered from a lost node.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Salvage {
-    /// Each as hexadecimal digits of its stored form.
+    /// CDRs. Up to 256 CDRs in their stored binary form, in hexadecimal, as `tandem salvage` sends them. The example is
+    /// shortened. Example: `["b201782235663063"]`.
     cdrs: Vec<String>,
 }
 
-/// Takes over CDRs that the archive has not. Those that it has are left alone; where they differ, it says so.
+/// Import salvaged CDRs
+///
+/// Adds recovered CDRs that are missing from the archive. Existing CDRs are never changed; the response lists those
+/// that differ. `tandem salvage` uses this route.
 #[utoipa::path(post, path = "/v1/cluster/salvage", tag = "cluster", request_body = Salvage,
     responses((status = 200, body = SalvageView)))]
 pub(crate) async fn salvage(api: Shared, change: Change<Salvage>) -> Result<Answer<SalvageView>, Problem> {
     change.session.operator()?;
     if change.body.cdrs.len() > CDRS_MAX {
-        return Err(Problem::invalid("cdrs", format!("at most {CDRS_MAX} at once")));
+        return Err(Problem::invalid("cdrs", format!("a request may have at most {CDRS_MAX} CDRs")));
     }
     let mut told = SalvageView::default();
     for (at, text) in change.body.cdrs.iter().enumerate() {
         let cdr = tandem_cluster::cdr_of_text(text)
-            .ok_or_else(|| Problem::invalid("cdrs", format!("number {at} is no stored CDR")))?;
+            .ok_or_else(|| Problem::invalid("cdrs", format!("item {at} is not a stored CDR")))?;
         take_over(&api, &change.session, cdr, &mut told).await?;
     }
     Ok(Answer::ok(api.cluster.applied(), told))
@@ -53,8 +57,8 @@ async fn take_over(api: &Api, session: &Session, cdr: Cdr, told: &mut SalvageVie
     Ok(())
 }
 
-/// What the state would refuse today. It is not asked, for it would keep the refusal with the key, and the same CDR may be
-/// welcome tomorrow.
+/// Checks whether the state would refuse the CDR, and reports it if so. Such a CDR is not proposed, because the refusal
+/// would be stored under the idempotency key and block a later, valid import.
 fn is_refused(session: &Session, cdr: &Cdr, told: &mut SalvageView) -> Result<bool, Problem> {
     let view = &session.view;
     if view.tenant(cdr.tenant).is_none() {
@@ -70,7 +74,7 @@ fn is_refused(session: &Session, cdr: &Cdr, told: &mut SalvageView) -> Result<bo
 
 async fn import(api: &Api, session: &Session, cdr: Cdr, told: &mut SalvageView) -> Result<(), Problem> {
     let id = cdr.id.clone();
-    // Two who salvage the same directory at once bring it in once.
+    // The key makes concurrent salvages of the same directory import each CDR once.
     let key = own_key(&format!("salvage {id}"));
     let committed =
         api.cluster.propose(session.principal(), Some(key), Command::Salvage { cdr: Box::new(cdr) }).await?;

@@ -1,5 +1,5 @@
-//! Calls that the switch makes itself: wake-up calls, invitations into rooms, calls that a program begins, and callers who wait for their turn at
-//! home.
+//! Calls that Tandem originates: click-to-call, wake-up calls, conference dial-out and queue callbacks. The API calls
+//! them `appointments`.
 
 use serde_json::{Map, Value};
 use tandem_state::config::{Appointment, UserRole};
@@ -13,7 +13,10 @@ use crate::query::{Path, Query};
 use crate::response::{Answer, Gone};
 use crate::session::Session;
 
-/// The calls that the switch is still to make for a tenant. One that was made is gone; a CDR tells of it.
+/// List a tenant's scheduled calls
+///
+/// Returns the pending calls, including wake-up calls and queue callbacks. A completed call leaves the list and has a
+/// CDR.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments", tag = "appointments",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<Appointment>)))]
 pub(crate) async fn list(
@@ -24,7 +27,7 @@ pub(crate) async fn list(
     resources::list::<Appointment>(&session, &tenant, &page)
 }
 
-/// One of them.
+/// Get a scheduled call
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
     params(("tenant" = String, Path), ("id" = String, Path), Freshness), responses((status = 200, body = Appointment)))]
 pub(crate) async fn show(
@@ -34,8 +37,11 @@ pub(crate) async fn show(
     resources::show::<Appointment>(&session, &tenant, &id)
 }
 
-/// Has the switch call somebody, and put him through when he answers. Without `at` that is done at once: `{"calls": "101", "to": {"number":
-/// "+442079460000"}}` rings 101, and then London.
+/// Originate or schedule a call
+///
+/// Tandem calls one party and, on answer, connects it to the destination. Without `at`, the call starts at once
+/// (click-to-call). For example, `{"calls":"101","to":{"number":"+442079460000"}}` rings extension 101 and then dials
+/// the number. Users and supervisors can schedule calls only for their own extension.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = Appointment,
     responses((status = 200, body = Appointment)))]
@@ -47,15 +53,17 @@ pub(crate) async fn put(
     let who = &change.session.who;
     let said = |field| change.body.get(field).and_then(Value::as_str).filter(|said| !said.is_empty());
     if who.role < UserRole::TenantAdmin && said("by").or_else(|| said("calls")) != Some(&who.extension) {
-        return Err(Problem::forbidden("`by` is your own extension, or you have yourself called"));
+        return Err(Problem::forbidden("`by`, or `calls` if `by` is omitted, must be your own extension"));
     }
     may_change(&change.session, &place)?;
     resources::put::<Appointment>(&api, place, change).await
 }
 
-/// Has it not call him.
+/// Cancel a scheduled call
+///
+/// Also cancels a queue callback, or stops the ringing of a call that has started.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
-    params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 204, description = "it is removed")))]
+    params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 204, description = "The call is cancelled")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(place): Path<(String, String)>,
@@ -65,13 +73,13 @@ pub(crate) async fn remove(
     resources::remove::<Appointment>(&api, place, order).await
 }
 
-/// A supervisor sees what others have made, and leaves it alone.
+/// A supervisor can see other users' scheduled calls, but cannot change them. Queue callbacks are exempt.
 fn may_change(session: &Session, (tenant, id): &(String, String)) -> Result<(), Problem> {
     let (tenant, _) = session.tenant(tenant)?;
     let known = session.view.find::<Appointment>(tenant, id).filter(|one| one.callback.is_none());
     let is_others = known.is_some_and(|one| one.maker() != session.who.extension);
     if session.who.role == UserRole::Supervisor && is_others {
-        return Err(Problem::forbidden("it is somebody else's"));
+        return Err(Problem::forbidden("the scheduled call belongs to another user"));
     }
     Ok(())
 }

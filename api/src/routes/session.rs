@@ -1,4 +1,5 @@
-//! Who is at the console: a password, a link or a cookie becomes a session, by which a page and its phone speak to any node.
+//! Console login and logout. A password or a one-time link opens a session, whose token the console and its browser
+//! phone can use at any node.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -28,32 +29,33 @@ use crate::time::rfc3339;
 use crate::token;
 use crate::views::{PhoneView, SessionView};
 
-/// A session lasts so long.
 const LASTS_S: u32 = 12 * 3_600;
-/// A browser is known for so long after its last login.
+/// How long a browser stays trusted after its last login.
 const KNOWN_S: u32 = 180 * 86_400;
-/// So many sessions that are over are forgotten with each new one.
+/// Maximum number of expired sessions that each login deletes.
 const FORGOTTEN_MAX: usize = 100;
-/// So many browsers may one be logged in with; the oldest is logged out for one more.
+/// Maximum number of sessions per user. A further login ends the oldest.
 const SESSIONS_MAX: usize = 20;
 const SESSION: &str = "tandem_session";
 const BROWSER: &str = "tandem_browser";
 
-/// How somebody logs in: by a link's token, or by his address and password.
+/// Login credentials: either the token of a login link, or an e-mail address and a password.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct LoginBody {
-    /// What stands in a link: it opens one session.
+    /// Link token. The token from a one-time login link. Omit all other fields with it. The example is shortened.
+    /// Example: `"tandem_5f0c1d2e3a4b"`.
     token: Option<String>,
-    /// By which he is known.
+    /// E-mail address. The user's login name. Example: `"ann@example.com"`.
     email: Option<String>,
-    /// His password.
+    /// Password. The user's console password. Example: `"a-long-one-please"`.
     password: Option<String>,
-    /// The code of his second factor, if he has one.
+    /// Authentication code. The current TOTP code. Required if the user has two-factor authentication.
+    /// Example: `"287082"`.
     code: Option<String>,
 }
 
-/// Who asks, by his cookie or token.
+/// A console session, authenticated by its cookie or bearer token.
 pub(crate) struct LoggedIn {
     secret: String,
     owner: TenantId,
@@ -88,10 +90,10 @@ impl LoggedIn {
         Principal::Token(email.unwrap_or(&self.token.id).clone())
     }
 
-    /// The user himself, who may change what he logs in by.
+    /// The session's user. Fails for a session that an extension's login link opened.
     pub(super) fn user(&self) -> Result<&User, Problem> {
         let user = self.view.find::<User>(self.owner, &self.token.user);
-        user.ok_or_else(|| Problem::conflict("who came by an extension's link has no password here"))
+        user.ok_or_else(|| Problem::conflict("this session was opened by an extension's login link, so it has no user account"))
     }
 
     pub(super) async fn change(&self, api: &Api, user: User) -> Result<(), Problem> {
@@ -102,7 +104,7 @@ impl LoggedIn {
 }
 
 fn over() -> Problem {
-    Problem::unauthorized("nobody is logged in, or the session is over")
+    Problem::unauthorized("not logged in, or the session has expired")
 }
 
 fn name_of(view: &State, owner: TenantId) -> &str {
@@ -115,7 +117,7 @@ fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
     pairs.find(|(name, _)| *name == wanted).map(|(_, value)| value)
 }
 
-/// Scripts can't read it, and other sites can't send it; what came by HTTPS never goes back in clear.
+/// Builds a cookie that scripts cannot read and other sites cannot send. Over HTTPS, it is also `Secure`.
 fn set_cookie(
     name: &str,
     value: &str,
@@ -129,7 +131,10 @@ fn set_cookie(
 
 pub(super) const UNSTORED: (HeaderName, &str) = (header::CACHE_CONTROL, "no-store");
 
-/// Opens a session. A link is used up by that.
+/// Log in
+///
+/// Opens a session for twelve hours, and sets the session cookie. A login link works only once. Repeated failures get
+/// 429 with `Retry-After`. Logging in requires a quorum.
 #[utoipa::path(post, path = "/v1/session", tag = "session", security(()), request_body = LoginBody,
     responses((status = 201, body = SessionView)))]
 pub(crate) async fn open(
@@ -141,17 +146,18 @@ pub(crate) async fn open(
 ) -> Result<Response, Problem> {
     if !api.cluster.has_quorum() {
         return Err(Problem::unavailable(
-            "nobody can log in while there is no quorum; sessions that are open go on, and so do tokens of programs",
+            "cannot log in while the cluster has no quorum; existing sessions and API tokens still work",
         ));
     }
-    // He may have been made a moment ago, at another node. For all alike, so that the time tells nobody who has an account here.
+    // The user may just have been created at another node. Every login waits for this, so that the response time does
+    // not reveal which accounts exist.
     let view = api.second_look().await?;
     match body {
         LoginBody { token: Some(token), email: None, password: None, code: None } => {
             let link = token::find(&view, &token).filter(|(_, token)| token.once && token.device.is_empty());
             let (owner, link) = link.ok_or_else(used_up)?;
             let gone = ConfigChange::remove::<Token>(name_of(&view, owner), link.id.clone());
-            // Somebody else may be faster with the same link.
+            // A concurrent request may consume the link first.
             begin(&api, &view, owner, link, Some(gone), tls).await.map_err(|problem| match problem.status {
                 404 => used_up(),
                 _ => problem,
@@ -173,21 +179,21 @@ pub(crate) async fn open(
             });
             begin(&api, &view, owner, &like, used, tls).await
         }
-        _ => Err(Problem::invalid("token", "give the token of a link alone, or email and password")),
+        _ => Err(Problem::invalid("token", "send either a login link's token alone, or email and password")),
     }
 }
 
 fn used_up() -> Problem {
-    Problem::unauthorized("the link was used, or is too old: ask for another one")
+    Problem::unauthorized("the login link has expired or was already used; ask for a new one")
 }
 
-/// Who guessed too often has to wait.
+/// Fails with 429 during the back-off after failed logins.
 pub(super) fn may_try(api: &Api, parties: &[Party]) -> Result<(), Problem> {
     let wait = api.guesses.wait(parties, Instant::now());
     if wait > Duration::ZERO { Err(login::wait_for(wait)) } else { Ok(()) }
 }
 
-/// Who has this address, if the password and the code are right; and which code it was.
+/// Verifies the password and the TOTP code. Returns the user's owner, the user, and the code's time step.
 async fn proved<'a>(
     api: &Api,
     view: &'a State,
@@ -196,20 +202,20 @@ async fn proved<'a>(
     (password, code): (String, Option<String>),
 ) -> Result<(TenantId, &'a User, Option<u64>), Problem> {
     may_try(api, parties)?;
-    // It counts from the beginning: many tries at once are many tries.
+    // Count the attempt in advance, so that concurrent attempts cannot bypass the limit.
     api.guesses.failed(parties, Instant::now());
-    let wrong = || Problem::unauthorized("the address, the password or the code is wrong");
+    let wrong = || Problem::unauthorized("wrong e-mail address, password or authentication code");
     let known = view.index.claims.get(&(Kind::User, email.to_owned()));
     let known = known.and_then(|(owner, key)| Some((*owner, view.find::<User>(*owner, key)?)));
     let is_right = login::knows_password(known.map(|(_, user)| user), password, from).await;
-    // Who was sent away has not tried.
+    // A request that was refused before the check is not a failed login.
     let is_right = is_right.inspect_err(|_| api.guesses.was_right(parties))?;
     let (owner, user) = known.filter(|_| is_right).ok_or_else(wrong)?;
     let step = match (user.totp.is_none(), code) {
         (true, _) => None,
         (false, None) => {
             api.guesses.was_right(parties);
-            return Err(Problem::invalid("code", "the code of the second factor is missing"));
+            return Err(Problem::invalid("code", "a two-factor authentication code is required"));
         }
         (false, Some(code)) => Some(step_of(user, &code, view).ok_or_else(wrong)?),
     };
@@ -221,7 +227,8 @@ pub(super) fn step_of(user: &User, code: &str, view: &State) -> Option<u64> {
     login::step_of_code(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
 }
 
-/// A session for whom `like` speaks; by `with` its proof is used up.
+/// Opens a session for the user or extension of `like`. The change `with` is committed with it, and consumes the link
+/// or the TOTP code.
 async fn begin(
     api: &Api,
     view: &State,
@@ -268,20 +275,24 @@ fn speaks_like(one: &Token, other: &Token) -> bool {
     (&one.user, &one.extension) == (&other.user, &other.extension)
 }
 
-/// The session of a cookie or token: by it a page goes on after it was loaded anew.
+/// Get the current session
+///
+/// Returns the session of the cookie or bearer token. The console uses it to resume after a page reload.
 #[utoipa::path(get, path = "/v1/session", tag = "session", responses((status = 200, body = SessionView)))]
 pub(crate) async fn show(
     api: Shared,
     tls: Option<Extension<OverTls>>,
     session: LoggedIn,
 ) -> Result<impl IntoResponse, Problem> {
-    // A page that came from another node has the token alone.
+    // Set the cookie, because a console that comes from another node has only the token.
     let cookies = AppendHeaders([set_cookie(SESSION, &session.secret, LASTS_S, tls)]);
     Ok(([UNSTORED], cookies, Json(shown(&api, &session)?)))
 }
 
-/// Ends the session, and with it its phone's registrations as they run out.
-#[utoipa::path(delete, path = "/v1/session", tag = "session", responses((status = 204, description = "it is over")))]
+/// Log out
+///
+/// Ends the session. The registrations of its browser phone remain until they expire.
+#[utoipa::path(delete, path = "/v1/session", tag = "session", responses((status = 204, description = "Logged out")))]
 pub(crate) async fn close(api: Shared, session: LoggedIn) -> Result<impl IntoResponse, Problem> {
     let changes =
         vec![ConfigChange::remove::<Token>(name_of(&session.view, session.owner), session.token.id.clone())];

@@ -1,4 +1,4 @@
-//! Tenants themselves.
+//! Routes to list, create, update and delete tenants.
 
 use std::ops::Bound;
 
@@ -14,7 +14,9 @@ use crate::query::{Path, Query};
 use crate::response::{Answer, Gone};
 use crate::session::Session;
 
-/// The tenants that the token may see.
+/// List tenants
+///
+/// Returns the tenants that the token has access to.
 #[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(PageQuery, Freshness),
     responses((status = 200, body = List<Tenant>)))]
 pub(crate) async fn list(
@@ -30,14 +32,16 @@ pub(crate) async fn list(
     Ok(session.answer(List { items, next_cursor }))
 }
 
-/// One tenant.
+/// Get a tenant
 #[utoipa::path(get, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path), Freshness),
     responses((status = 200, body = Tenant)))]
 pub(crate) async fn show(session: Session, Path(tenant): Path<String>) -> Result<Answer<Value>, Problem> {
     resources::show::<Tenant>(&session, &tenant, &tenant)
 }
 
-/// Makes a tenant or changes its own fields.
+/// Create or update a tenant
+///
+/// Sets the tenant's own fields. Its extensions, numbers and other resources have their own routes.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path)),
     request_body = Tenant, responses((status = 200, body = Tenant)))]
 pub(crate) async fn put(
@@ -48,9 +52,12 @@ pub(crate) async fn put(
     resources::put::<Tenant>(&api, (tenant.clone(), tenant), change).await
 }
 
-/// Removes a tenant with all it has; its CDRs stay. Refused while it has calls.
+/// Delete a tenant
+///
+/// Deletes the tenant and all of its resources. Its CDRs are kept. Fails while the tenant has active calls, a balance
+/// or uninvoiced charges.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path)),
-    responses((status = 204, description = "it is removed")))]
+    responses((status = 204, description = "The tenant is deleted")))]
 pub(crate) async fn remove(api: Shared, Path(tenant): Path<String>, order: Order) -> Result<Gone, Problem> {
     resources::remove::<Tenant>(&api, (tenant.clone(), tenant), order).await
 }

@@ -1,4 +1,4 @@
-//! API tokens.
+//! API tokens, one-time login links and provisioning tokens.
 
 use std::ops::Bound;
 
@@ -18,26 +18,28 @@ use crate::session::Session;
 use crate::token;
 use crate::views::{NewTokenView, TokenView};
 
-/// So long a link can be opened.
+/// Validity of a one-time token.
 const LINK_MS: u64 = 24 * 3_600_000;
 
-/// What a token shall be: a tenant's, a user's, or expressly an operator's.
+/// A request for a token. Give one of `tenant`, `user` and `device`, or the role `operator`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TokenBody {
-    /// Its public name, `[a-z0-9-]`; drawn when left out.
+    /// Token ID. A public name of 1 to 64 lower-case letters, digits and hyphens. If omitted, Tandem generates one.
+    /// Example: `"acme-admin"`.
     id: Option<String>,
-    /// The tenant that it is bound to.
+    /// Tenant. The tenant that the token is restricted to. Example: `"acme"`.
     tenant: Option<String>,
-    /// `tenant_admin` when left out beside a tenant, `user` beside an extension.
+    /// Role. The token's permissions. If omitted, `user` with `extension`, and otherwise `tenant_admin` with `tenant`.
     role: Option<UserRole>,
-    /// The extension whose user gets it.
+    /// Extension. Gives the token the role `user` for this extension of `tenant`. Example: `"101"`.
     extension: Option<String>,
-    /// The address of the user who gets it: his role and extension are those of the token.
+    /// User. The e-mail address of a user. The token has that user's role and extension. Example: `"ann@example.com"`.
     user: Option<String>,
-    /// The MAC address of a desk phone, which fetches its settings once from `/provision/TOKEN/`.
+    /// Device. The MAC address of a desk phone. The token lets the phone fetch its configuration from
+    /// `/provision/TOKEN/` once, within a day. Example: `"00:15:65:aa:bb:cc"`.
     device: Option<String>,
-    /// It opens one session at the console, within a day: for a link.
+    /// One-time login link. The token opens one console session, within a day. Requires `user` or `extension`.
     #[serde(default)]
     once: bool,
 }
@@ -46,49 +48,51 @@ impl TokenBody {
     fn owner(&self, view: &State) -> Result<TenantId, Problem> {
         if let Some((field, kind, key)) = self.whose() {
             if self.tenant.is_some() || self.role.is_some() || self.extension.is_some() {
-                return Err(Problem::invalid(field, "says it all: leave out tenant, role and extension"));
+                return Err(Problem::invalid(field, "omit tenant, role and extension when you give user or device"));
             }
             let known = view.index.claims.get(&(kind, key.clone())).map(|(owner, _)| *owner);
             return known.ok_or_else(|| Problem::invalid(field, format!("no {field} {key}")));
         }
         match (self.role, &self.extension) {
             (None | Some(UserRole::User), Some(_)) => {}
-            (Some(UserRole::User), None) => return Err(Problem::invalid("extension", "say which")),
-            (Some(_), Some(_)) => return Err(Problem::invalid("role", "who has an extension is a user")),
-            _ if self.once => return Err(Problem::invalid("once", "a link is for a user, or an extension")),
+            (Some(UserRole::User), None) => return Err(Problem::invalid("extension", "the role user requires an extension")),
+            (Some(_), Some(_)) => return Err(Problem::invalid("role", "a token with an extension must have the role user")),
+            _ if self.once => return Err(Problem::invalid("once", "a login link requires a user or an extension")),
             _ => {}
         }
         match (self.role, &self.tenant) {
             (Some(UserRole::Operator), None) => Ok(TenantId::PROVIDER),
             (Some(UserRole::Operator), Some(_)) => {
-                Err(Problem::invalid("tenant", "an operator's token is for all tenants: leave it out"))
+                Err(Problem::invalid("tenant", "an operator token covers all tenants; omit tenant"))
             }
             (_, Some(name)) => match view.tenant_by_name(name) {
                 Some((id, _)) => Ok(id),
                 None => Err(Problem::invalid("tenant", format!("no tenant {name}"))),
             },
             (None, None) => {
-                Err(Problem::invalid("role", "say whose token it is: a tenant, or the role operator"))
+                Err(Problem::invalid("role", "give a tenant, or the role operator"))
             }
-            (Some(_), None) => Err(Problem::invalid("tenant", "say which")),
+            (Some(_), None) => Err(Problem::invalid("tenant", "this role requires a tenant")),
         }
     }
 
-    /// The user or desk phone that it is for.
+    /// The user or device that the token is for: its field name, kind and key.
     fn whose(&self) -> Option<(&'static str, Kind, String)> {
         let user = self.user.as_deref().map(|user| ("user", Kind::User, User::plain_key(user)));
         let device = || self.device.as_deref().map(|mac| ("device", Kind::Device, Device::plain_key(mac)));
         user.or_else(device)
     }
 
-    /// The extension whose phone it has.
+    /// The token's extension: the given one, or the user's.
     fn phone(&self, view: &State, owner: TenantId) -> String {
         let of_user = || view.find::<User>(owner, &User::plain_key(self.user.as_deref()?))?.extension.clone();
         self.extension.clone().or_else(of_user).unwrap_or_default()
     }
 }
 
-/// All tokens, without their secrets.
+/// List API tokens
+///
+/// Returns all tokens, without their secrets.
 #[utoipa::path(get, path = "/v1/tokens", tag = "tokens", params(PageQuery, Freshness),
     responses((status = 200, body = List<TokenView>)))]
 pub(crate) async fn list(
@@ -104,7 +108,10 @@ pub(crate) async fn list(
     Ok(session.answer(List { items, next_cursor }))
 }
 
-/// Makes a token. Its secret is in this answer and never shown again, not even under the same Idempotency-Key.
+/// Create an API token
+///
+/// Also creates one-time login links and provisioning URLs. The secret appears only in this response. Repeating the
+/// request with the same `Idempotency-Key` does not return it again.
 #[utoipa::path(post, path = "/v1/tokens", tag = "tokens", request_body = TokenBody,
     responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
@@ -115,7 +122,7 @@ pub(crate) async fn create(
     let owner = body.owner(&session.view)?;
     let id = match body.id.clone() {
         Some(id) if is_id(&id) => id,
-        Some(_) => return Err(Problem::invalid("id", "an id has 1 to 64 of a-z, 0-9 and -")),
+        Some(_) => return Err(Problem::invalid("id", "a token ID must have 1 to 64 characters from a-z, 0-9 and -")),
         None => token::random_id().map_err(|_| Problem::internal())?,
     };
     let now = session.view.time;
@@ -124,7 +131,7 @@ pub(crate) async fn create(
     let token = Token {
         extension: body.phone(&session.view, owner),
         user: body.user.as_deref().map(User::plain_key).unwrap_or_default(),
-        // Others follow from what it is bound to.
+        // The other roles follow from the token's tenant, user or extension.
         role: body.role.filter(|role| matches!(role, UserRole::Supervisor | UserRole::Reseller)),
         device: body.device.as_deref().map(Device::plain_key).unwrap_or_default(),
         once: body.once || body.device.is_some(),
@@ -136,16 +143,17 @@ pub(crate) async fn create(
     let view = api.cluster.view();
     if token::find(&view, &secret).is_none() {
         return Err(Problem::conflict(
-            "an earlier request with this Idempotency-Key made the token; its secret was shown then: \
-             remove that token and make another",
+            "an earlier request with this Idempotency-Key made the token; to get a new secret, replace the token",
         ));
     }
     Ok(Answer::created(done.position, NewTokenView::of(&view, api.cluster.node_id(), owner, &token, secret)))
 }
 
-/// Removes a token: it is refused from now on.
+/// Revoke an API token
+///
+/// The token stops working at once. A token cannot revoke itself.
 #[utoipa::path(delete, path = "/v1/tokens/{id}", tag = "tokens", params(("id" = String, Path)),
-    responses((status = 204, description = "it is removed")))]
+    responses((status = 204, description = "The token is revoked")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(id): Path<String>,
@@ -157,7 +165,7 @@ pub(crate) async fn remove(
         return Err(Problem::not_found(format!("no token {id}")));
     }
     if id == session.token_id {
-        return Err(Problem::conflict("a token can't remove itself: make another one and use that"));
+        return Err(Problem::conflict("a token cannot revoke itself; use another token"));
     }
     let tenant = owner.and_then(|owner| session.view.tenant(owner)).map_or("", |tenant| &tenant.name);
     let changes = vec![ConfigChange::remove::<Token>(tenant, id)];

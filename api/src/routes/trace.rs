@@ -1,4 +1,4 @@
-//! What phones and nodes said to each other.
+//! The SIP trace: recent SIP messages from all nodes.
 
 use std::net::IpAddr;
 
@@ -14,21 +14,24 @@ use crate::session::Session;
 use crate::switch::TraceWanted;
 use crate::views::SipMessageView;
 
-/// Whose messages; one of them at least.
+/// Filters for the SIP trace. At least one is required.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Asked {
-    /// A call's id.
+    /// The ID of a call.
     call: Option<String>,
-    /// Who calls, is called or registers.
+    /// The number of a caller, a callee or a registering extension.
     number: Option<String>,
-    /// Where a phone is.
+    /// The IP address of a phone.
     ip: Option<String>,
 }
 
-/// The last SIP messages of a call, a number or a host, with all legs of their calls, from all nodes. Kept in memory only, some minutes on a
-/// busy node; proofs of passwords are masked.
+/// Get a SIP trace
+///
+/// Returns the recent SIP messages of a call, number or host, from all nodes and for all legs of the matching calls. At
+/// least one filter is required. Messages are kept only in memory, for a few minutes on a busy node. Credentials are
+/// masked.
 #[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(Asked),
     responses((status = 200, body = List<SipMessageView>)))]
 pub(crate) async fn trace(
@@ -37,13 +40,13 @@ pub(crate) async fn trace(
     Query(asked): Query<Asked>,
 ) -> Result<Answer<List<SipMessageView>>, Problem> {
     session.operator()?;
-    let call = asked.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "not a call's id")));
+    let call = asked.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID")));
     let host = asked
         .ip
-        .map(|ip| ip.parse::<IpAddr>().map_err(|_| Problem::bad_parameter("ip", "not an IP address")));
+        .map(|ip| ip.parse::<IpAddr>().map_err(|_| Problem::bad_parameter("ip", "ip must be an IP address")));
     let wanted = TraceWanted { call: call.transpose()?, number: asked.number, host: host.transpose()? };
     if wanted == TraceWanted::default() {
-        return Err(Problem::bad_parameter("call", "name a call, a number or an ip"));
+        return Err(Problem::bad_parameter("call", "give at least one of call, number and ip"));
     }
     let found = api.switch.trace(wanted).await;
     let items = found.iter().map(|message| SipMessageView::of(&session.view, message)).collect();

@@ -1,4 +1,4 @@
-//! Messages in the voicemails of a tenant.
+//! Voicemail messages and received faxes.
 
 use axum::response::Response;
 use serde::Deserialize;
@@ -16,15 +16,17 @@ use crate::response::{Answer, Gone};
 use crate::session::Session;
 use crate::views::MessageView;
 
-/// What can be changed of a message.
+/// An update of a voicemail message.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Heard {
-    /// Somebody has listened to it; `true` is all that can be said.
+    /// Heard. Marks the message as heard. It must be `true`: a message cannot be marked as new again.
     heard: Option<bool>,
 }
 
-/// The messages of all extensions of a tenant, the oldest first.
+/// List a tenant's voicemail
+///
+/// Returns the voicemail messages and received faxes of all extensions, oldest first. Users see only their own.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
     params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<MessageView>)))]
 pub(crate) async fn list(
@@ -35,7 +37,7 @@ pub(crate) async fn list(
     resources::list_as::<Message, MessageView>(&session, &tenant, &page)
 }
 
-/// What is known of a message.
+/// Get a voicemail message's details
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages/{id}", tag = "messages",
     params(("tenant" = String, Path), ("id" = String, Path), Freshness),
     responses((status = 200, body = MessageView)))]
@@ -46,10 +48,12 @@ pub(crate) async fn show(
     Ok(session.answer(resources::find::<Message>(&session, &tenant, &id)?.into()))
 }
 
-/// What the caller said; of a fax, its pages as PDF.
+/// Download a voicemail message
+///
+/// Returns the audio as WAV, or a received fax as PDF.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages/{id}/sound", tag = "messages",
     params(("tenant" = String, Path), ("id" = String, Path), Freshness),
-    responses((status = 200, description = "mu-law, 8 kHz", content_type = "audio/wav")))]
+    responses((status = 200, description = "WAV (mu-law, 8 kHz), or PDF for a fax", content_type = "audio/wav")))]
 pub(crate) async fn sound(
     api: Shared,
     session: Session,
@@ -58,7 +62,7 @@ pub(crate) async fn sound(
     objects::file(&api, resources::find::<Message>(&session, &tenant, &id)?.sound).await
 }
 
-/// Says that somebody has listened to it.
+/// Mark a voicemail message as heard
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/messages/{id}", tag = "messages",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = Heard,
     responses((status = 200, body = MessageView)))]
@@ -69,7 +73,7 @@ pub(crate) async fn put(
 ) -> Result<Answer<MessageView>, Problem> {
     let message = resources::find::<Message>(&session, &tenant, &id)?.clone();
     if body.heard != Some(true) {
-        return Err(Problem::invalid("heard", "can only become true"));
+        return Err(Problem::invalid("heard", "heard must be true"));
     }
     let message = Message { heard: true, ..message };
     let changes = vec![ConfigChange::put(tenant, message.clone())];
@@ -77,10 +81,12 @@ pub(crate) async fn put(
     Ok(Answer::ok(done.position, MessageView::from(&message)))
 }
 
-/// Removes a message, and what was said.
+/// Delete a voicemail message
+///
+/// Deletes the message and its audio or fax.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/messages/{id}", tag = "messages",
     params(("tenant" = String, Path), ("id" = String, Path)),
-    responses((status = 204, description = "it is removed")))]
+    responses((status = 204, description = "The message is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(place): Path<(String, String)>,

@@ -1,4 +1,4 @@
-//! Phones that speak SIP over a WebSocket: browsers.
+//! SIP over WebSocket (RFC 7118), for WebRTC browser phones.
 
 use axum::body::Body;
 use axum::extract::Request;
@@ -17,17 +17,20 @@ use crate::switch::PhoneSocket;
 /// The subprotocol's name (RFC 7118 section 4.1).
 const SIP: &str = "sip";
 
-/// A WebSocket of the subprotocol `sip` (RFC 7118): a browser registers and calls by it as any phone does.
+/// Open a SIP WebSocket
+///
+/// Upgrades to a WebSocket with the subprotocol `sip` (RFC 7118). A WebRTC client registers and calls over it like any
+/// other phone, with SIP digest authentication instead of a token.
 #[utoipa::path(get, path = "/sip", tag = "phones", security(()),
-    responses((status = 101, description = "The WebSocket is open, and carries SIP")))]
+    responses((status = 101, description = "The WebSocket is open and carries SIP")))]
 pub(crate) async fn connect(api: Shared, mut request: Request) -> Result<Response, Problem> {
     let offered = request.headers().get_all(header::SEC_WEBSOCKET_PROTOCOL).iter();
     let mut offered = offered.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(','));
     let is_sip = offered.any(|one| one.trim().eq_ignore_ascii_case(SIP));
     let mut answer = create_response_with_body(&request, Body::empty)
-        .map_err(|error| Problem::bad_request(format!("this path takes WebSockets: {error}")))?;
+        .map_err(|error| Problem::bad_request(format!("this path requires a WebSocket upgrade: {error}")))?;
     if !is_sip {
-        return Err(Problem::bad_request("this path takes WebSockets of the subprotocol sip (RFC 7118)"));
+        return Err(Problem::bad_request("this path requires the WebSocket subprotocol sip (RFC 7118)"));
     }
     api.switch.readiness().map_err(Problem::unavailable)?;
     answer.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, HeaderValue::from_static(SIP));
@@ -40,7 +43,7 @@ pub(crate) async fn connect(api: Shared, mut request: Request) -> Result<Respons
     Ok(answer)
 }
 
-/// What is below the HTTP that ended by this.
+/// Recovers the TCP or TLS stream from the upgraded HTTP connection.
 fn socket(upgraded: Upgraded) -> Option<PhoneSocket> {
     match upgraded.downcast::<TokioIo<TcpStream>>() {
         Ok(plain) => Some(PhoneSocket::Plain(plain.io.into_inner(), plain.read_buf.into())),

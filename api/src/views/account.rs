@@ -1,4 +1,4 @@
-//! The money of a tenant.
+//! JSON types for prepaid accounts, ledger entries and fraud blocks.
 
 use std::collections::BTreeSet;
 
@@ -10,27 +10,27 @@ use utoipa::ToSchema;
 use super::{principal, tenant_name, word};
 use crate::time::rfc3339;
 
-/// What a tenant has, and can spend.
+/// A tenant's prepaid account. Amounts are decimal strings with up to six places.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AccountView {
-    /// What it has, with what is set aside.
+    /// Balance. The account's balance, including the reserved amount. Example: `"25.00"`.
     pub balance: String,
-    /// Set aside for calls that are up; what they don't use comes back.
+    /// Reserved. Credit that active calls have reserved. Unused credit returns when a call ends. Example: `"0.012"`.
     pub reserved: String,
-    /// How far the balance may go below zero.
+    /// Credit limit. How far the balance may go below zero. Example: `"0.00"`.
     pub credit_limit: String,
-    /// ISO 4217.
+    /// Currency. The ISO 4217 code of all amounts. Example: `"GBP"`.
     pub currency: String,
-    /// The price list by which it pays.
+    /// Rate deck. The rate deck that prices the tenant's outbound calls. Example: `"retail-gbp"`.
     pub rate_deck: String,
-    /// What calls have cost today, in the tenant's time zone.
+    /// Spent today. The cost of today's calls, in the tenant's time zone. Example: `"1.20"`.
     pub spent_today: String,
-    /// And this month.
+    /// Spent this month. The cost of this month's calls, in the tenant's time zone. Example: `"18.45"`.
     pub spent_this_month: String,
 }
 
 impl AccountView {
-    /// `None`: nothing is charged.
+    /// `None` if the tenant has no account.
     pub(crate) fn of(state: &State, id: TenantId) -> Option<AccountView> {
         let tenant = state.tenant(id)?;
         let terms = tenant.account.as_ref()?;
@@ -47,46 +47,47 @@ impl AccountView {
     }
 }
 
-/// A tenant's account in a list.
+/// A prepaid account, with the name of its tenant.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BalanceView {
-    /// Whose.
+    /// Tenant. The tenant that owns the account. Example: `"acme"`.
     pub tenant: String,
-    /// What he has, and can spend.
+    /// Account. The balance, credit limit and spend.
     #[serde(flatten)]
     pub account: AccountView,
 }
 
 impl BalanceView {
-    /// `None`: nothing is charged.
+    /// `None` if the tenant has no account.
     pub(crate) fn of(state: &State, id: TenantId) -> Option<BalanceView> {
         Some(BalanceView { tenant: tenant_name(state, id), account: AccountView::of(state, id)? })
     }
 }
 
-/// A change of a balance. None is ever changed or removed.
+/// A ledger entry: one change of an account's balance. Entries are never changed or deleted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LedgerEntryView {
-    /// Unique; its last part counts up from 1 in each account.
+    /// Entry ID. A unique ID. Its last part counts up from 1 in each account. Example: `"1-42"`.
     pub id: String,
-    /// When.
+    /// Time. When the entry was posted.
     #[schema(format = DateTime)]
     pub time: String,
-    /// `opening`, `call`, `top_up`, `refund`, `adjustment` or `invoice`.
+    /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment` or `invoice`. Example: `"top_up"`.
     pub kind: String,
-    /// Below zero when it was taken.
+    /// Amount. Positive for a credit, and negative for a charge. Example: `"25.00"`.
     pub amount: String,
-    /// The provider's account that has the same amount with the other sign: `opening_balances`, `call_revenue`, `payments`,
-    /// `refunds`, `adjustments` or `plan_revenue`.
+    /// Contra account. The provider's account for the other side of the entry: `opening_balances`, `call_revenue`,
+    /// `payments`, `refunds`, `adjustments` or `plan_revenue`. Example: `"payments"`.
     #[serde(default)]
     pub contra_account: String,
-    /// What there was after it.
+    /// Balance. The balance after this entry. Example: `"31.55"`.
     pub balance: String,
-    /// The CDR that it is about.
+    /// CDR ID. The call that the entry refers to, if any. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130-1"`.
     pub cdr: Option<String>,
-    /// Who did it: `token:<id>` or `node:<name>`.
+    /// Author. The origin of the entry: `user:<email>`, `token:<id>` or `node:<name>`. Example: `"token:admin"`.
     pub author: String,
-    /// Why; empty for what the switch does by itself.
+    /// Reason. The text given with a manual entry. Empty for automatic entries.
+    /// Example: `"bank transfer 4711"`.
     pub reason: String,
 }
 
@@ -107,35 +108,36 @@ impl LedgerEntryView {
     }
 }
 
-/// What became of a new entry.
+/// The result of adding a ledger entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct EnteredView {
-    /// The entry's.
+    /// Entry ID. The ID of the new entry. Example: `"1-42"`.
     pub id: String,
-    /// What there is since then.
+    /// Balance. The balance after the entry. Example: `"31.55"`.
     pub balance: String,
 }
 
-/// An extension that calls nobody outside, but for help.
+/// An extension whose outbound calls fraud detection has blocked. It can still call extensions and emergency numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BlockView {
-    /// Whose.
+    /// Tenant. The tenant of the extension. Example: `"acme"`.
     pub tenant: String,
-    /// Which.
+    /// Extension. The number of the blocked extension. Example: `"101"`.
     pub extension: String,
-    /// `many_calls`, `calls_at_once`, `high_cost`, `new_countries` or `barred_numbers`.
+    /// Reason. The threshold that was reached: `many_calls`, `calls_at_once`, `high_cost`, `new_countries` or
+    /// `barred_numbers`. Example: `"many_calls"`.
     pub why: String,
-    /// Since when.
+    /// Blocked since. When the block began.
     #[schema(format = DateTime)]
     pub since: String,
-    /// Where it forwards calls, other than to colleagues and voicemail. A thief may have set these, and they count again when the block is
-    /// lifted.
+    /// Forwarding targets. The extension's call forwarding targets, other than extensions and voicemail. Check them
+    /// before you lift the block, because an attacker may have set them. Example: `["+442079460999"]`.
     #[serde(default)]
     pub forwards: Vec<String>,
 }
 
 impl BlockView {
-    /// `None`: it is not blocked.
+    /// `None` if the extension is not blocked.
     pub(crate) fn of(state: &State, tenant: TenantId, extension: &str, caller: &Caller) -> Option<BlockView> {
         let block = caller.blocked?;
         let forward = state.extension(tenant, extension).and_then(|own| own.forward.as_deref());

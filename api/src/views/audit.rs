@@ -1,4 +1,4 @@
-//! Who changed what.
+//! The JSON type for audit records.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::State;
@@ -8,15 +8,17 @@ use utoipa::ToSchema;
 use super::principal;
 use crate::time::rfc3339;
 
-/// A change of configuration or tokens, a hang-up or an invitation.
+/// An audit record of an action, such as a change of configuration or tokens, a hang-up, or the creation of a join
+/// token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuditView {
-    /// When.
+    /// Time. When the action took place.
     #[schema(format = DateTime)]
     pub at: String,
-    /// Who: `token:<id>` or `node:<name>`.
+    /// Principal. The author of the action: `user:<email>`, `token:<id>` or `node:<name>`. Example: `"token:admin"`.
     pub principal: String,
-    /// What, without secrets.
+    /// Action. A description of the action, without secrets.
+    /// Example: `"take a backup"`.
     pub action: String,
 }
 

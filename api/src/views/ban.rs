@@ -1,4 +1,4 @@
-//! Phones that are refused, and hosts that are banned.
+//! JSON types for failed registrations and banned hosts.
 
 use std::net::IpAddr;
 
@@ -9,41 +9,43 @@ use utoipa::ToSchema;
 use super::{node_name, tenant_name, word};
 use crate::time::rfc3339;
 
-/// A phone that may neither register nor call.
+/// A phone whose registrations or calls failed authentication.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RefusedView {
-    /// Whose it says it is; `null` when it names no tenant's domain.
+    /// Tenant. The tenant of the SIP domain that the phone used. `null` if the domain is unknown. Example: `"acme"`.
     pub tenant: Option<String>,
-    /// For whom it speaks, such as `101@acme.example`.
+    /// SIP user. The user and domain that the phone claimed. Example: `"101@acme.example.com"`.
     pub user: String,
-    /// Its address as the node saw it.
+    /// Source address. The IP address and port that the request came from. Example: `"192.0.2.10:5060"`.
     pub from: String,
-    /// `unknown_domain`, `unknown_extension` or `wrong_password`.
+    /// Reason. `unknown_domain`, `unknown_extension` or `wrong_password`. Example: `"wrong_password"`.
     pub why: String,
-    /// What to do about it.
+    /// Remedy. How to fix the problem.
+    /// Example: `"the password is wrong; set the extension's SIP password on the phone"`.
     pub advice: String,
-    /// Its `User-Agent`.
+    /// User agent. The phone's `User-Agent` header.
+    /// Example: `"Yealink SIP-T54W"`.
     pub user_agent: String,
-    /// The node that refused it last.
+    /// Node. The node that last refused the phone. Example: `"n1"`.
     pub node: String,
-    /// How often.
+    /// Failures. How many times the phone was refused. Example: `3`.
     pub count: u32,
-    /// When first.
+    /// First failure. When the phone was first refused.
     #[schema(format = DateTime)]
     pub since: String,
-    /// When last.
+    /// Last failure. When the phone was last refused.
     #[schema(format = DateTime)]
     pub last: String,
 }
 
-/// A host that tried too many passwords: phones that are not registered from there get no answer.
+/// A host that is banned after too many failed SIP logins. Phones that are already registered from it keep working.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BanView {
-    /// Which; in IPv6 the network of 64 bits that a host has to itself.
+    /// Address. The host's IPv4 address, or its IPv6 /64 network. Example: `"192.0.2.10"`.
     pub address: String,
-    /// Wrong passwords in the minute that counted.
+    /// Failed logins. The number of wrong passwords in the minute that led to the ban. Example: `30`.
     pub guesses: u32,
-    /// Until then.
+    /// Banned until. When the ban expires.
     #[schema(format = DateTime)]
     pub until: String,
 }
@@ -76,9 +78,9 @@ impl BanView {
 fn advice(why: RefusedFor) -> &'static str {
     match why {
         RefusedFor::UnknownDomain => {
-            "give the phone its tenant's domain as SIP domain or server, and a node as outbound proxy"
+            "set the phone's SIP domain or server to the tenant's domain, and its outbound proxy to a node"
         }
-        RefusedFor::UnknownExtension => "the tenant has no such extension: look at the phone's user name",
-        RefusedFor::WrongPassword => "the phone's password is not that of the extension",
+        RefusedFor::UnknownExtension => "the tenant has no such extension; check the phone's user name",
+        RefusedFor::WrongPassword => "the password is wrong; set the extension's SIP password on the phone",
     }
 }

@@ -1,4 +1,4 @@
-//! A call that is up.
+//! JSON types for active calls and their legs.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::{Call, LegRecord, State};
@@ -7,58 +7,58 @@ use utoipa::ToSchema;
 use super::{node_name, tenant_name, word};
 use crate::time::rfc3339;
 
-/// An extension that is in a call.
+/// An extension that is ringing, dialling or on a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BusyView {
-    /// Its number.
+    /// Extension. The extension's number. Example: `"101"`.
     pub number: String,
-    /// It talks; else its phone rings, or it has dialled.
+    /// Connected. `true` if the call is answered, and `false` while the extension is ringing or waiting for an answer.
     pub talks: bool,
 }
 
-/// A call that is up.
+/// An active call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CallView {
-    /// Its id.
+    /// Call ID. Tandem's ID of the call, which is not a SIP Call-ID. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
     pub id: String,
-    /// Whose.
+    /// Tenant. The tenant of the call. Example: `"acme"`.
     pub tenant: String,
-    /// `trying`, `ringing`, `answered` or `held`.
+    /// State. `trying`, `ringing`, `answered` or `held`. Example: `"answered"`.
     pub state: String,
-    /// Who called, a bare number.
+    /// From. The caller's number. Example: `"101"`.
     pub from: String,
-    /// Who was called, a bare number.
+    /// To. The called number. Example: `"+442079460000"`.
     pub to: String,
-    /// When the INVITE came.
+    /// Start time. When the INVITE arrived.
     #[schema(format = DateTime)]
     pub start: String,
-    /// When it was answered.
+    /// Answer time. When the call was answered. `null` until then.
     #[schema(format = DateTime)]
     pub answer: Option<String>,
-    /// The node that owns it.
+    /// Node. The node that owns the call. Example: `"n1"`.
     pub node: String,
-    /// Counts its owners.
+    /// Epoch. A counter that increases each time another node takes the call over. Example: `1`.
     pub epoch: u64,
-    /// Its dialogs.
+    /// Legs. The call's SIP dialogs.
     pub legs: Vec<LegView>,
 }
 
-/// One dialog of a call.
+/// One leg of a call: a SIP dialog with a phone or a carrier.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LegView {
-    /// Its id.
+    /// Leg ID. The unique ID of the leg. Example: `"9b8a7c6d5e4f40318273645546372819"`.
     pub id: String,
-    /// `in` (the phone called us) or `out`.
+    /// Direction. `in` if the party called Tandem, and `out` if Tandem called the party. Example: `"in"`.
     pub direction: String,
-    /// Who is at its far end, a bare number.
+    /// Party. The remote party's number. Example: `"101"`.
     pub party: String,
-    /// `udp`, `tcp`, `tls` or `ws`.
+    /// Transport. `udp`, `tcp`, `tls`, `ws` or `wss`. Example: `"udp"`.
     pub transport: String,
-    /// The far end's address.
+    /// Remote address. The remote party's IP address and SIP port. Example: `"192.0.2.10:5060"`.
     pub remote: String,
-    /// Such as `PCMA/8000`; empty before an answer.
+    /// Codec. The negotiated audio codec. Empty before the answer. Example: `"PCMA/8000"`.
     pub codec: String,
-    /// The far end has put us on hold.
+    /// On hold. The remote party has put the call on hold.
     pub held: bool,
 }
 

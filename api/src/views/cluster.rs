@@ -1,4 +1,4 @@
-//! The cluster's members, its hashes, an invitation.
+//! JSON types for cluster status, `doctor` findings, state hashes, join tokens and salvage results.
 
 use std::collections::BTreeMap;
 
@@ -9,72 +9,74 @@ use utoipa::ToSchema;
 
 use super::word;
 
-/// Whether a node is being emptied.
+/// The drain state of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DrainView {
-    /// Its name.
+    /// Node. The node's name. Example: `"n2"`.
     pub node: String,
-    /// It takes no new work, and gives its calls away.
+    /// Draining. The node accepts no new calls or registrations, and moves its calls to other nodes.
     pub draining: bool,
 }
 
-/// The cluster key that is in use from now on.
+/// The new cluster key after a rotation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterKeyView {
-    /// Its id, which tells nothing of the key.
+    /// Key ID. Identifies the key without revealing it. Example: `"3a4b49c8a7d6e5f4"`.
     pub key_id: String,
 }
 
-/// The cluster as the answering node sees it.
+/// The cluster's status, as seen by the responding node.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct StatusView {
-    /// Drawn at `cluster init`.
+    /// Cluster ID. The random ID that `tandem cluster init` generated. Example: `"c1d2e3a4b5f049c8a7d6e5f403122130"`.
     pub cluster_id: String,
-    /// Raised by `force-quorum`.
+    /// Generation. A counter that each `force-quorum` increases. Example: `1`.
     pub generation: u64,
-    /// Drawn by `force-quorum`: which cluster of that generation.
+    /// Fork ID. A random ID from `force-quorum`, which distinguishes clusters of the same generation. `null` if there
+    /// is none. Example: `"a7d6e5f4"`.
     #[serde(default)]
     pub fork: Option<String>,
-    /// The leader's name, if a quorum knows one.
+    /// Leader. The name of the Raft leader. `null` if no leader has a quorum. Example: `"n1"`.
     pub leader: Option<String>,
-    /// Whether a quorum of voters answers.
+    /// Quorum. A majority of the voters responds.
     pub quorum: bool,
-    /// What the present membership survives by itself.
+    /// Fault tolerance. The failures that the current membership survives without intervention.
     pub survives: SurvivesView,
-    /// All members, by name.
+    /// Nodes. All members, ordered by name.
     pub nodes: Vec<MemberView>,
 }
 
-/// What a node found when it looked at itself and its peers.
+/// The results of a node's health checks of itself and its peers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CheckupView {
-    /// The node's name.
+    /// Node. The node that ran the checks. Example: `"n1"`.
     pub node: String,
-    /// What it found.
+    /// Findings. The result of each check.
     pub findings: Vec<FindingView>,
-    /// Where the other nodes are to be asked.
+    /// Other nodes. The other members, whose checks you can request at their own API URLs.
     pub others: Vec<OtherView>,
 }
 
-/// One thing that was looked at.
+/// The result of one health check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FindingView {
-    /// What: `clock`, `disk flush`, `quorum`, ...
+    /// Check. The name of the check, such as `clock`, `disk flush` or `quorum`. Example: `"clock"`.
     pub check: String,
-    /// `ok`, `warning` or `failure`.
+    /// Level. `ok`, `warning` or `failure`. Example: `"ok"`.
     pub level: String,
-    /// What was found.
+    /// Result. A description of what the check found.
+    /// Example: `"this node accepts calls"`.
     pub what: String,
-    /// What to do about it; empty when nothing is to be done.
+    /// Remedy. The recommended action. Empty if none is needed. Example: `""`.
     pub todo: String,
 }
 
-/// Another node.
+/// Another member of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OtherView {
-    /// Its name.
+    /// Name. The node's name. Example: `"n2"`.
     pub name: String,
-    /// The base URL of its API.
+    /// API URL. The base URL of the node's API. Example: `"https://n2.example.com:8080"`.
     pub api: String,
 }
 
@@ -99,113 +101,121 @@ impl From<Finding> for FindingView {
     }
 }
 
-/// What the present membership survives by itself.
+/// The failures that the current membership survives without intervention.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SurvivesView {
-    /// The loss of any one voter.
+    /// Any one node. The cluster keeps its quorum if any one voter fails.
     pub any_one_node: bool,
-    /// The loss of a whole site, by site.
+    /// Sites. For each site, whether the cluster keeps its quorum if that whole site fails.
+    /// Example: `{"london":true,"leeds":true}`.
     pub site: BTreeMap<String, bool>,
 }
 
-/// One member.
+/// A member of the cluster.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MemberView {
-    /// Its name.
+    /// Name. The node's name. Example: `"n1"`.
     pub name: String,
-    /// Its identity.
+    /// Node ID. The node's permanent ID, which is also its Raft ID. Example: `"49c8a7d6e5f40312"`.
     pub id: String,
-    /// Where it stands.
+    /// Site. The data centre that the node is in. Example: `"london"`.
     pub site: String,
-    /// `full` or `witness`.
+    /// Role. `full` handles calls, and `witness` only replicates and votes. Example: `"full"`.
     pub role: String,
-    /// `joining`, `up`, `draining` or `down`.
+    /// State. `joining`, `up`, `draining` or `down`. Example: `"up"`.
     pub state: String,
-    /// `leader`, `follower`, `candidate`, `learner` or `unreachable`.
+    /// Raft role. `leader`, `follower`, `candidate`, `learner` or `unreachable`. Example: `"follower"`.
     pub raft: String,
-    /// Its Raft term.
+    /// Raft term. The node's current term. Example: `3`.
     pub term: u64,
-    /// Its last log position.
+    /// Last log position. The position of the last entry in the node's Raft log. Example: `12045`.
     pub last_log: u64,
-    /// Its last applied log position.
+    /// Applied position. The last Raft log position that the node has applied. Example: `12045`.
     pub applied: u64,
-    /// Counts its leases.
+    /// Epoch. A counter of the node's leases. Example: `2`.
     pub epoch: u64,
-    /// What remains of its lease; 0 when it has none.
+    /// Lease remaining. The time left on the node's lease, in milliseconds. 0 if it has none. Example: `1500`.
     pub lease_ms: u64,
-    /// Calls it owns.
+    /// Calls. The number of active calls that the node owns. Example: `42`.
     pub calls: u64,
-    /// Registrations whose flow it holds.
+    /// Registrations. The number of registrations whose connection or UDP flow the node holds. Example: `310`.
     pub registrations: u64,
-    /// `ok`, `slow`, `full` or `failing`: how its disk is; `unknown` when the node can't be reached.
+    /// Disk state. `ok`, `slow`, `full` or `failing`, or `unknown` if the node is unreachable. Example: `"ok"`.
     #[serde(default)]
     pub storage: String,
-    /// What is wrong with its disk, in words.
+    /// Disk error. A description of the disk problem, if there is one.
+    /// Example: `"No space left on device"`.
     #[serde(default)]
     pub storage_error: Option<String>,
-    /// How far it is, while it joins.
+    /// Join progress. How far the node has caught up. `null` unless it is joining.
     #[serde(default)]
     pub joining: Option<JoiningView>,
-    /// Why the cluster does not take it, by its own word.
+    /// Refusal reason. Why the cluster refuses the node, as the node itself reports it. Normally `null`.
+    /// Example: `null`.
     #[serde(default)]
     pub refused: Option<String>,
-    /// What it is emptied for, in an operator's words; empty when none were given.
+    /// Drain reason. The text that the operator gave when draining the node, or empty.
+    /// Example: `"kernel update"`.
     #[serde(default)]
     pub drain_reason: String,
-    /// The service addresses that it holds, its own and those of lost nodes of its site.
+    /// Service addresses. The floating SIP addresses that the node holds: its own, and those of failed nodes in its
+    /// site. Example: `["192.0.2.21"]`.
     #[serde(default)]
     pub addresses: Vec<String>,
-    /// So much of a hundred of its archive's index is there, while that is made anew: meanwhile it answers
-    /// questions for CDRs, events and audit with 503.
+    /// Index rebuild progress. The percentage done while the node rebuilds its archive index, and otherwise `null`.
+    /// Meanwhile, its requests for CDRs, events and audit records get 503. Example: `40`.
     #[serde(default)]
     pub index_rebuild_percent: Option<u8>,
-    /// The release it runs.
+    /// Version. The Tandem release that the node runs. Example: `"1.0.0"`.
     pub version: String,
-    /// Round trip from the answering node; `null` when it can't be reached.
+    /// Round-trip time. Measured from the responding node, in milliseconds. `null` if the node is unreachable.
+    /// Example: `0.8`.
     pub rtt_ms: Option<f64>,
 }
 
-/// What a joining node fetches, and how far it is.
+/// The progress of a joining node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JoiningView {
-    /// `state`, then `archive`, then `log`.
+    /// Step. The data that the node is fetching: first `state`, then `archive`, then `log`. Example: `"archive"`.
     pub step: String,
-    /// How much of a hundred it has of it.
+    /// Progress. The percentage of this step that is done. Example: `60`.
     pub percent: u8,
 }
 
-/// Every node's state hash at one log position.
+/// Every node's state hash at one Raft log position.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HashView {
-    /// The log position.
+    /// Position. The Raft log position at which the hashes were computed. Example: `12045`.
     pub position: u64,
-    /// Every member was reached and all hashes are the same.
+    /// Replicas agree. Every member was reached, and all hashes are equal.
     pub equal: bool,
-    /// By name.
+    /// Nodes. Each member's hash, ordered by name.
     pub nodes: Vec<NodeHashView>,
 }
 
-/// One node's hash.
+/// One node's state hash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NodeHashView {
-    /// Its name.
+    /// Name. The node's name. Example: `"n1"`.
     pub name: String,
-    /// Its identity.
+    /// Node ID. The node's permanent ID. Example: `"49c8a7d6e5f40312"`.
     pub id: String,
-    /// SHA-256 over state and archive; `null` when it couldn't be had.
+    /// Hash. The SHA-256 hash of the state and the archive. `null` if it is unavailable.
+    /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     pub hash: Option<String>,
-    /// Why not.
+    /// Error. Why the hash is unavailable, and otherwise `null`.
+    /// Example: `null`.
     pub error: Option<String>,
 }
 
-/// A join token: for one node, once.
+/// A join token, which lets one node join the cluster once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InvitationView {
-    /// For `tandem cluster join`.
+    /// Join token. The secret to pass to `tandem cluster join`. The example is a placeholder. Example: `"JOIN-TOKEN"`.
     pub token: String,
-    /// `full` or `witness`.
+    /// Role. The new node's role: `full` or `witness`. Example: `"full"`.
     pub role: String,
-    /// Not valid after so many seconds.
+    /// Validity. Seconds until the token expires. Example: `3600`.
     pub valid_s: u64,
 }
 
@@ -264,15 +274,17 @@ impl From<HashReport> for HashView {
     }
 }
 
-/// What became of salvaged CDRs.
+/// The result of importing salvaged CDRs.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 pub struct SalvageView {
-    /// Taken over.
+    /// Imported. The number of CDRs that were added to the archive. Example: `12`.
     pub imported: u64,
-    /// Known already, and the same.
+    /// Already present. The number of CDRs that the archive already had, with the same content. Example: `244`.
     pub known: u64,
-    /// Known already, but different; or of a call that is up. Nothing was changed: compare them by hand.
+    /// Conflicting CDRs. The IDs of CDRs that differ from the archived ones, or whose call is still active. They were
+    /// not imported; compare them manually. Example: `["5f0c1d2e3a4b49c8a7d6e5f403122130-1"]`.
     pub different: Vec<String>,
-    /// Of a tenant that is no more.
+    /// CDRs without a tenant. The IDs of CDRs that were not imported because their tenant does not exist.
+    /// Example: `["9b8a7c6d5e4f40318273645546372819-1"]`.
     pub of_no_tenant: Vec<String>,
 }

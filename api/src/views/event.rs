@@ -1,4 +1,4 @@
-//! What subscribers of the event stream are told.
+//! JSON types for the event stream.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::event::{CallFacts, QueueStep, TapeStep};
@@ -8,94 +8,101 @@ use utoipa::ToSchema;
 use super::{RegistrationView, node_name, tenant_name, word};
 use crate::time::rfc3339;
 
-/// One event.
+/// An event. The fields after `tenant` are present only in the events that they apply to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct EventView {
-    /// `<position>.<index>` in the log; give it as `Last-Event-ID` to go on after it, on any node.
+    /// Event ID. The Raft log position and an index, as `<position>.<index>`. Send it as `Last-Event-ID` to resume
+    /// after this event, at any node. Example: `"120.0"`.
     pub id: String,
-    /// Such as `call.ringing`, `call.moved`, `registration.added`, `node.down`, `node.fenced`, `node.up` or `node.returned`.
+    /// Event name. The type of event, such as `call.ringing`, `call.moved`, `registration.added`, `node.down`,
+    /// `node.fenced`, `node.up` or `node.returned`. Example: `"call.ringing"`.
     pub event: String,
-    /// When.
+    /// Time. When the event occurred.
     #[schema(format = DateTime)]
     pub at: String,
-    /// Whose; `null` when it is the operator's.
+    /// Tenant. The tenant that the event concerns. `null` for events that only operators see. Example: `"acme"`.
     pub tenant: Option<String>,
-    /// The call that it is about.
+    /// Call. The call that the event concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub call: Option<EventCallView>,
-    /// The registration that it is about.
+    /// Registration. The registration that the event concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registration: Option<RegistrationView>,
-    /// The node that it is about.
+    /// Node. The node that the event concerns. Example: `"n1"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// For whom a refused phone speaks.
+    /// SIP user. The user and domain that a refused phone claimed. Example: `"101@acme.example.com"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
-    /// The service address that was moved, or where a refused phone or banned host is.
+    /// Address. The service address that moved, or the address of a refused phone or a banned host.
+    /// Example: `"192.0.2.10"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// The node that the call or address was moved from.
+    /// Previous node. The node that the call or service address moved from. Example: `"n2"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from_node: Option<String>,
-    /// Of the node's lease: the one that ended (`node.fenced`), or that began (`node.returned`).
+    /// Lease epoch. The epoch of the node's lease that ended (`node.fenced`) or began (`node.returned`). Example: `2`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub epoch: Option<u64>,
-    /// Whether it is another process of the node that returned.
+    /// Restarted. In `node.returned`, whether the node's process was restarted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarted: Option<bool>,
-    /// The extension that was blocked, or may be soon.
+    /// Extension. The extension that fraud detection suspected, blocked or unblocked, or the agent whose state changed.
+    /// Example: `"101"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extension: Option<String>,
-    /// The trunk that serves badly, or well again.
+    /// Trunk. The trunk that was demoted or restored. Example: `"carrier-a"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trunk: Option<String>,
-    /// What a low account has.
+    /// Balance. The remaining balance, in `account.low`. Example: `"4.80"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub balance: Option<String>,
-    /// The limit that was hit.
+    /// Limit. The limit that was reached, in `limit.hit`. Example: `"calls"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<String>,
-    /// Why.
+    /// Cause. The reason for the event, such as why a call ended or was refused. Example: `"busy"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
-    /// The queue.
+    /// Queue. The queue that the event concerns. Example: `"support"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queue: Option<String>,
-    /// The call that the switch makes itself.
+    /// Scheduled call. The ID of the scheduled call that the event concerns. Example: `"crm-4711"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub appointment: Option<String>,
-    /// The room where people meet.
+    /// Conference. The conference room that the event concerns. Example: `"board"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub room: Option<String>,
-    /// Extensions that serve the queue: who rings, did not answer, or has answered.
+    /// Agents. The extensions of the agents who were offered the call, missed it, answered it or are monitored.
+    /// Example: `["101"]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub agents: Vec<String>,
 }
 
-/// The call of an event.
+/// The call that an event concerns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct EventCallView {
-    /// Which.
+    /// Call ID. Tandem's ID of the call. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
     pub id: String,
-    /// Kept over transfers.
+    /// Interaction ID. Links the calls of one conversation across transfers.
+    /// Example: `"7e6d5c4b3a2941808f7e6d5c4b3a2918"`.
     pub interaction: String,
-    /// Its owner.
+    /// Node. The node that owns the call. Example: `"n1"`.
     pub node: String,
-    /// Who called, a bare number.
+    /// From. The caller's number. Example: `"101"`.
     pub from: String,
-    /// The caller's name, empty when unknown.
+    /// Caller name. The caller's display name. Empty if unknown. Example: `"Ann"`.
     pub from_name: String,
-    /// Who was called, a bare number.
+    /// To. The called number. Example: `"102"`.
     pub to: String,
-    /// The callee's name, empty when unknown.
+    /// Callee name. The callee's display name. Empty if unknown. Example: `"Ben"`.
     pub to_name: String,
 }
 
-/// The events asked for are older than what is kept: read the lists anew, then go on from `oldest`.
+/// The data of a `reset` event: the requested events are older than those retained. Reload the lists that you track,
+/// and then resume from `oldest`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ResetView {
-    /// The oldest event that is kept.
+    /// Oldest event. The ID of the oldest event that is retained. Example: `"120.0"`.
     pub oldest: String,
 }
 

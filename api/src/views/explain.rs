@@ -1,42 +1,44 @@
-//! Why a call goes where it goes.
+//! JSON types for routing explanations and call flow simulations.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// What would become of a call, and what that was decided by.
+/// How Tandem would route and rate a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ExplainedView {
-    /// What was looked at, in its order.
+    /// Steps. The checks and lookups that led to the decision, in order.
     pub steps: Vec<StepView>,
-    /// Where it goes.
+    /// Decision. Where the call would go.
     pub decision: DecisionView,
 }
 
-/// One thing that was looked at.
+/// One step of a routing explanation or a call flow simulation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StepView {
-    /// `caller`, `number`, `class`, `price`, `credit`, `carrier`, ...
+    /// Step. The name of a routing step, such as `caller`, `number`, `class`, `price`, `credit` or `carrier`. In a
+    /// simulation, the name of the call flow's step. Example: `"class"`.
     pub step: String,
-    /// What was found.
+    /// Result. A description of what the step found or did, for people to read.
+    /// Example: `"domestic: allowed"`.
     pub found: String,
 }
 
-/// What a caller would go through in a callflow.
+/// The result of a call flow simulation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RehearsalView {
-    /// By the name of the step, what happens in it, in this order.
+    /// Steps. The result of each step that the caller reaches, in order.
     pub steps: Vec<StepView>,
 }
 
-/// Where a call goes.
+/// The routing decision for a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DecisionView {
-    /// `trunk`, `extension`, `flow` or `refused`.
+    /// Outcome. `trunk`, `extension`, `flow` or `refused`. Example: `"trunk"`.
     pub outcome: String,
-    /// Which trunk, extension or flow.
+    /// Target. The trunk, extension or call flow that would get the call. Example: `"carrier-a"`.
     pub target: Option<String>,
-    /// Why it is refused.
+    /// Cause. Why the call would be refused. `null` if it would not be. Example: `"no_credit"`.
     pub cause: Option<String>,
-    /// What the caller is answered then.
+    /// SIP status. The response code that a refused caller would get. Example: `402`.
     pub sip: Option<u16>,
 }

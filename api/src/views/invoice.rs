@@ -1,4 +1,4 @@
-//! Invoices.
+//! JSON types for invoices.
 
 use serde::{Deserialize, Serialize};
 use tandem_billing::invoice::Document;
@@ -9,24 +9,24 @@ use utoipa::ToSchema;
 use super::tenant_name;
 use crate::time::rfc3339;
 
-/// An invoice in a list.
+/// The summary of a monthly invoice.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InvoiceView {
-    /// Counts up without gaps, over all tenants.
+    /// Invoice number. Numbers are consecutive across all tenants. Example: `"17"`.
     pub number: String,
-    /// Whose.
+    /// Tenant. The tenant that is invoiced. Example: `"acme"`.
     pub tenant: String,
-    /// The month's beginning.
+    /// Period start. The start of the invoiced month.
     #[schema(format = DateTime)]
     pub from: String,
-    /// And its end.
+    /// Period end. The end of the invoiced month.
     #[schema(format = DateTime)]
     pub until: String,
-    /// What calls and plans have cost.
+    /// Total. The cost of the month's calls and plans. Example: `"28.45"`.
     pub total: String,
-    /// ISO 4217.
+    /// Currency. The ISO 4217 code of the total. Example: `"GBP"`.
     pub currency: String,
-    /// When it was written.
+    /// Issued. When the invoice was created.
     #[schema(format = DateTime)]
     pub made: String,
 }
@@ -45,13 +45,14 @@ impl InvoiceView {
     }
 }
 
-/// An invoice with all that stands on it.
+/// An invoice with its full content.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InvoiceDocumentView {
-    /// As in the list.
+    /// Summary. The same fields as in the list of invoices.
     #[serde(flatten)]
     pub invoice: InvoiceView,
-    /// Issuer, address, usage by class, plans, total and tax.
+    /// Document. The invoice's content: issuer, address, usage by number class, plans, total and tax. The example omits
+    /// these fields. Example: `{}`.
     #[schema(value_type = Object)]
     pub document: Document,
 }

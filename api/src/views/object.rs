@@ -1,4 +1,4 @@
-//! Files of tenants.
+//! The JSON type for tenant files.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Object;
@@ -6,16 +6,17 @@ use utoipa::ToSchema;
 
 use crate::time::rfc3339;
 
-/// A file, such as a prompt.
+/// A tenant's file: an audio prompt, or a PDF to send by fax.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ObjectView {
-    /// By which callflows find it.
+    /// Name. The name by which call flows refer to the file. Example: `"welcome"`.
     pub name: String,
-    /// Its size.
+    /// Size. The file's size in bytes. Example: `48044`.
     pub bytes: u64,
-    /// SHA-256 of its bytes.
+    /// Hash. The SHA-256 hash of the content.
+    /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     pub hash: String,
-    /// When it came.
+    /// Uploaded. When this content was uploaded.
     #[schema(format = DateTime)]
     pub created: String,
 }

@@ -1,28 +1,28 @@
-//! Models of desk phones.
+//! JSON types for desk phone quality statistics and device imports.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// How calls of a model sounded lately.
+/// The recent audio quality of one desk phone model.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PhoneModelView {
-    /// Such as `t54w`.
+    /// Model. The phone model. Example: `"t54w"`.
     pub model: String,
-    /// Who makes it.
+    /// Vendor. The phone's manufacturer. Example: `"yealink"`.
     pub vendor: String,
-    /// How many there are, with those in stock.
+    /// Phones. The number of devices of this model, including those without an extension. Example: `25`.
     pub phones: u32,
-    /// Of how many of the latest calls it is known how they sounded.
+    /// Calls. The number of this model's recent calls that have quality data. Example: `830`.
     pub calls: u64,
-    /// Their mean opinion score times 100, on average.
+    /// Average MOS. The mean opinion score of those calls, multiplied by 100. Example: `432`.
     pub mos_x100: u16,
-    /// Packets lost per million, on average.
+    /// Average packet loss. The packets lost per million in those calls. Example: `1200`.
     pub loss_ppm: u32,
 }
 
-/// What came of a list of desk phones.
+/// The result of a desk phone import.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DeviceImportView {
-    /// How many phones it has.
+    /// Rows. The number of devices that were created or updated. Example: `25`.
     pub rows: u32,
 }

@@ -1,4 +1,4 @@
-//! Imported price lists.
+//! JSON types for rate deck imports, versions and re-rating.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::rates::PriceChange;
@@ -7,36 +7,37 @@ use utoipa::ToSchema;
 
 use crate::time::rfc3339;
 
-/// What an imported price list changes, by the price of three minutes.
+/// How an imported rate deck differs from the rates that it replaces. Prices are compared for a three-minute call.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RateImportView {
-    /// From then on it counts.
+    /// Effective from. When the new rates take effect.
     #[schema(format = DateTime)]
     pub since: String,
-    /// Prefixes in it.
+    /// Rows. The number of prefixes in the file. Example: `5200`.
     pub rows: u32,
-    /// Prefixes whose numbers could not be called before.
+    /// New prefixes. The number of prefixes that had no rate before. Example: `12`.
     pub new: usize,
-    /// Whose can't be called any more.
+    /// Removed prefixes. The number of prefixes that lose their rate and cannot be called. Example: `3`.
     pub ending: usize,
-    /// Whose cost more.
+    /// Price increases. The number of prefixes that cost more. Example: `140`.
     pub dearer: usize,
-    /// Whose cost less, or the same by other increments or fees.
+    /// Price decreases. The number of prefixes that cost less, or the same with different increments or fees.
+    /// Example: `95`.
     pub cheaper: usize,
-    /// The first thousand of them.
+    /// Changes. The first 1,000 changed prefixes.
     pub changes: Vec<PriceChangeView>,
-    /// Headers of the first twenty columns that were not read.
+    /// Ignored columns. The headers of the first 20 columns that Tandem did not read. Example: `["Destination"]`.
     pub unread_columns: Vec<String>,
 }
 
-/// The price before and after.
+/// The old and the new rate of a prefix.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PriceChangeView {
-    /// How the numbers begin.
+    /// Prefix. The E.164 prefix. Example: `"+4420"`.
     pub prefix: String,
-    /// `null`: they could not be called.
+    /// Old rate. The rate before the import. `null` if the prefix had none.
     pub before: Option<Rate>,
-    /// `null`: they can't be called any more.
+    /// New rate. The rate after the import. `null` if the prefix has none, so that it cannot be called.
     pub after: Option<Rate>,
 }
 
@@ -47,17 +48,17 @@ impl PriceChangeView {
     }
 }
 
-/// A version of a rate deck.
+/// An imported version of a rate deck.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RateVersionView {
-    /// By which it can be taken back.
+    /// Version ID. Use it to withdraw the version. Example: `"1798761600000"`.
     pub id: String,
-    /// From when on it counts.
+    /// Effective from. When the version takes or took effect.
     #[schema(format = DateTime)]
     pub since: String,
-    /// Prefixes in it.
+    /// Rows. The number of prefixes in the version. Example: `5200`.
     pub rows: u32,
-    /// `coming`, `in_force` or `over`.
+    /// State. `coming` (future), `in_force` (current) or `over` (superseded). Example: `"in_force"`.
     pub state: String,
 }
 
@@ -73,28 +74,28 @@ impl RateVersionView {
     }
 }
 
-/// What came of rating calls anew.
+/// The result of re-rating calls.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RerateView {
-    /// Calls that were looked at.
+    /// Calls examined. The number of charged, answered calls in the period. Example: `1200`.
     pub calls: u64,
-    /// How many have another price, at each level.
+    /// Calls changed. The number of calls whose price changed for the tenant or its reseller. Example: `37`.
     pub changed: u64,
-    /// What all accounts together get back; below zero: what they pay.
+    /// Difference. The total that is credited to the accounts. Negative if they are charged. Example: `"4.20"`.
     pub difference: String,
-    /// Those calls, a thousand at most.
+    /// Changes. The first 1,000 price changes.
     pub changes: Vec<RerateViewItem>,
 }
 
-/// A call with another price.
+/// A call whose price changed for one account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RerateViewItem {
-    /// Its CDR.
+    /// CDR ID. The call's CDR. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130-1"`.
     pub cdr: String,
-    /// Who pays for it: the tenant, or his reseller.
+    /// Tenant. The owner of the account: the calling tenant or its reseller. Example: `"acme"`.
     pub tenant: String,
-    /// What it has cost so far.
+    /// Old cost. The amount that was charged so far. Example: `"0.36"`.
     pub before: String,
-    /// What it costs.
+    /// New cost. The cost at the current rates. Example: `"0.24"`.
     pub after: String,
 }

@@ -1,4 +1,4 @@
-//! Recorded calls.
+//! JSON types for call recordings.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Recording;
@@ -6,34 +6,35 @@ use utoipa::ToSchema;
 
 use crate::time::rfc3339;
 
-/// A recorded call, or a part of one: all parts of a conversation have the same `interaction`.
+/// A call recording, or one part of it. All parts of a conversation have the same `interaction`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RecordingView {
-    /// Later ones have higher ones.
+    /// Recording ID. IDs sort in chronological order. Example: `"01a2cf8b5400a7d6e5f4031221300e1p1"`.
     pub id: String,
-    /// Which; its CDRs name it too.
+    /// Call ID. The recorded call, as in its CDRs. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
     pub call: String,
-    /// Kept over transfers.
+    /// Interaction ID. Links the calls of one conversation across transfers.
+    /// Example: `"7e6d5c4b3a2941808f7e6d5c4b3a2918"`.
     pub interaction: String,
-    /// When this part begins.
+    /// Start time. When this part starts.
     #[schema(format = DateTime)]
     pub start: String,
-    /// How long it is.
+    /// Duration. The length of this part, in seconds. Example: `184`.
     pub duration_s: u32,
-    /// Who is heard.
+    /// Parties. The recorded party on each stereo channel.
     pub legs: Vec<RecordedLegView>,
-    /// The queue that brought them together; empty if none did.
+    /// Queue. The queue that connected the call. Empty if there was none. Example: `"support"`.
     pub queue: String,
 }
 
-/// Somebody who is heard in a recording.
+/// A party in a recording.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RecordedLegView {
-    /// `left` or `right`.
+    /// Channel. The party's stereo channel: `left` or `right`. Example: `"left"`.
     pub channel: String,
-    /// His number.
+    /// Number. The party's extension or phone number. Example: `"101"`.
     pub number: String,
-    /// His name, empty when unknown.
+    /// Name. The party's display name. Empty if unknown. Example: `"Ann"`.
     pub name: String,
 }
 

@@ -1,4 +1,4 @@
-//! A phone's registration.
+//! The JSON type for SIP registrations.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::{Binding, BindingKey, State, Transport};
@@ -8,36 +8,40 @@ use super::{node_name, tenant_name, word};
 use crate::switch::BindingStatus;
 use crate::time::rfc3339;
 
-/// A phone's registration.
+/// A registered SIP contact of an extension.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RegistrationView {
-    /// Whose.
+    /// Tenant. The tenant of the extension. Example: `"acme"`.
     pub tenant: String,
-    /// The extension.
+    /// Extension. The registered extension's number. Example: `"101"`.
     pub number: String,
-    /// The contact URI, as the phone wrote it.
+    /// Contact. The Contact URI as the phone sent it. Example: `"sip:101@192.0.2.10:5060"`.
     pub contact: String,
-    /// The phone's address as the node saw it.
+    /// Source address. The IP address and port that the REGISTER came from. Behind NAT, it differs from the contact.
+    /// Example: `"192.0.2.10:5060"`.
     pub received: String,
-    /// `udp`, `tcp`, `tls` or `ws`.
+    /// Transport. `udp`, `tcp`, `tls`, `ws` or `wss`. Example: `"udp"`.
     pub transport: String,
-    /// The node that holds the way to it.
+    /// Node. The node that holds the connection or UDP flow to the phone. Example: `"n1"`.
     pub node: String,
-    /// Its `User-Agent`.
+    /// User agent. The phone's `User-Agent` header.
+    /// Example: `"Yealink SIP-T54W"`.
     pub user_agent: String,
-    /// Its `+sip.instance`, empty when it gave none.
+    /// Instance ID. The phone's `+sip.instance` (RFC 5626). Empty if it sent none.
+    /// Example: `"<urn:uuid:00000000-0000-1000-8000-001565aabbcc>"`.
     pub instance: String,
-    /// When it ends unless refreshed, by the node that holds it; while that node doesn't answer, what the log has: several
-    /// times as long.
+    /// Expires. When the registration expires unless it is refreshed. While its node does not respond, this is the
+    /// replicated expiry, which allows several times as long.
     #[schema(format = DateTime)]
     pub expires_at: String,
-    /// `ok`; `unproven`: its node is down, other nodes try its address, or it is a page that the browser has frozen;
-    /// `unreachable`: it did not answer when it was last asked, or its connection went with its node.
+    /// State. `ok`, `unproven` or `unreachable`. `unproven` means that the phone's node is down and other nodes try its
+    /// address, or that the browser has frozen the page. `unreachable` means that the phone missed its last OPTIONS
+    /// ping, or that its connection was lost with its node. Example: `"ok"`.
     pub state: String,
 }
 
 impl RegistrationView {
-    /// `held` is what the holding node knows of it, `node_down` whether that node doesn't answer.
+    /// `status` is the binding's live status from its flow node, and `node_down` is whether that node is down.
     pub(crate) fn of(
         state: &State,
         binding: &Binding,

@@ -1,54 +1,60 @@
-//! Who is logged in at the console.
+//! JSON types for console sessions and two-factor authentication.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::UserRole;
 use utoipa::ToSchema;
 
-/// A session, with all that its page needs to go on at any node.
+/// A console session. It is valid at every node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SessionView {
-    /// For `Authorization: Bearer`, at any node.
+    /// Session token. Send it as `Authorization: Bearer TOKEN` to any node. The example is shortened.
+    /// Example: `"tandem_5f0c1d2e3a4b"`.
     pub token: String,
-    /// It ends then.
+    /// Expires. When the session ends.
     #[schema(format = DateTime)]
     pub expires_at: String,
-    /// What he may do.
+    /// Role. The user's role, which determines the permissions.
     pub role: UserRole,
-    /// All that he may ask for, as the OpenAPI document has the paths: `GET /v1/calls`.
+    /// Allowed operations. The method and OpenAPI path of each operation that the role may use.
+    /// Example: `["GET /v1/calls"]`.
     pub may: Vec<String>,
-    /// By which he logs in; left out for who came by the link of an extension.
+    /// E-mail address. The user's login name. Omitted if an extension's login link opened the session.
+    /// Example: `"ann@example.com"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub email: Option<String>,
-    /// Whose he is; left out for an operator without a phone.
+    /// Tenant. The user's tenant. Omitted for an operator without an extension. Example: `"acme"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
-    /// His name.
+    /// Name. The user's display name. Example: `"Ann"`.
     pub name: String,
-    /// His phone in the browser, if he has an extension.
+    /// Browser phone. The SIP account for the WebRTC softphone. Omitted if the user has no extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phone: Option<PhoneView>,
-    /// Base URLs of all nodes, the one that answers first. Each speaks SIP at `/sip` (RFC 7118).
+    /// Node URLs. The base URLs of all full nodes, with the responding node first. Each accepts SIP over WebSocket at
+    /// `/sip` (RFC 7118). Example: `["https://n1.example.com:8080"]`.
     pub nodes: Vec<String>,
 }
 
-/// What a phone in a browser registers with.
+/// The SIP account that a browser phone registers with.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PhoneView {
-    /// Its extension.
+    /// Extension. The extension's number. Example: `"101"`.
     pub extension: String,
-    /// The address of record.
+    /// SIP URI. The address of record. Example: `"sip:101@acme.example.com"`.
     pub uri: String,
-    /// The name in its digests.
+    /// Authentication name. The user name for SIP digest authentication. Example: `"tok-5f0c1d2e3a4b"`.
     pub username: String,
-    /// And the password.
+    /// Password. The password for SIP digest authentication, valid for this session. The example is shortened.
+    /// Example: `"tandem_5f0c1d2e3a4b"`.
     pub password: String,
 }
 
-/// A secret for a second factor (RFC 6238).
+/// A new TOTP secret for two-factor authentication (RFC 6238).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SecondFactorView {
-    /// In base 32.
+    /// Secret. The shared secret in Base32. Example: `"GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"`.
     pub secret: String,
-    /// The same for an app, as `otpauth://`.
+    /// Setup URI. The secret as an `otpauth://` URI for an authenticator app.
+    /// Example: `"otpauth://totp/Tandem:ann@example.com?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=Tandem"`.
     pub uri: String,
 }

@@ -1,4 +1,4 @@
-//! API tokens.
+//! JSON types for API tokens.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::{Token, UserRole};
@@ -9,42 +9,43 @@ use super::tenant_name;
 use crate::session::Who;
 use crate::time::rfc3339;
 
-/// A token, without its secret.
+/// An API token, without its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenView {
-    /// Its public name.
+    /// Token ID. The token's public name. Example: `"acme-admin"`.
     pub id: String,
-    /// What it may do.
+    /// Role. The token's permissions.
     pub role: UserRole,
-    /// The tenant that it is bound to.
+    /// Tenant. The tenant that the token is restricted to. `null` for the provider's tokens. Example: `"acme"`.
     pub tenant: Option<String>,
-    /// The extension whose user has it.
+    /// Extension. The extension that the token belongs to, if any. Example: `"101"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extension: Option<String>,
-    /// The user who has it.
+    /// User. The e-mail address of the user that the token belongs to, if any. Example: `"ann@example.com"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
-    /// When it was made.
+    /// Created. When the token was created.
     #[schema(format = DateTime)]
     pub created: String,
-    /// It is good until then.
+    /// Expires. When the token expires. Omitted if it does not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub until: Option<String>,
 }
 
-/// A new token. The secret is shown here and never again.
+/// A new API token. Its secret appears only in this response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NewTokenView {
-    /// Its public name.
+    /// Token ID. The token's public name. Example: `"acme-admin"`.
     pub id: String,
-    /// What it may do.
+    /// Role. The token's permissions.
     pub role: UserRole,
-    /// The tenant that it is bound to.
+    /// Tenant. The tenant that the token is restricted to. `null` for the provider's tokens. Example: `"acme"`.
     pub tenant: Option<String>,
-    /// The secret, for `Authorization: Bearer`.
+    /// Secret. Send it as `Authorization: Bearer TOKEN`. The example is shortened. Example: `"tandem_5f0c1d2e3a4b"`.
     pub token: String,
-    /// Of one that works once: where it is used, at this node.
+    /// URL. For a one-time token, the login link or provisioning URL at this node.
+    /// Example: `"https://n1.example.com:8080/#link=tandem_5f0c1d2e3a4b"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
 }

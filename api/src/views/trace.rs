@@ -1,4 +1,4 @@
-//! A SIP message.
+//! The JSON type for SIP traces.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::State;
@@ -8,23 +8,24 @@ use super::{node_name, word};
 use crate::switch::TracedMessage;
 use crate::time::rfc3339;
 
-/// A SIP message as it passed a node.
+/// A SIP message that a node sent or received.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SipMessageView {
-    /// When.
+    /// Time. When the node sent or received the message.
     #[schema(format = DateTime)]
     pub at: String,
-    /// Which node.
+    /// Node. The node that sent or received the message. Example: `"n1"`.
     pub node: String,
-    /// `in`: the node received it; `out`: it sent it.
+    /// Direction. `in` if the node received the message, and `out` if it sent it. Example: `"in"`.
     pub direction: String,
-    /// `udp`, `tcp`, `tls` or `ws`.
+    /// Transport. `udp`, `tcp`, `tls`, `ws` or `wss`. Example: `"udp"`.
     pub transport: String,
-    /// The node's own address.
+    /// Local address. The node's IP address and port. Example: `"192.0.2.1:5060"`.
     pub local: String,
-    /// The other's.
+    /// Remote address. The peer's IP address and port. Example: `"192.0.2.10:5060"`.
     pub remote: String,
-    /// The whole of it, without secrets.
+    /// Message. The full SIP message, with credentials masked. The example shows only the first line.
+    /// Example: `"INVITE sip:102@acme.example.com SIP/2.0"`.
     pub text: String,
 }
 

@@ -1,4 +1,4 @@
-//! Messages in voicemails.
+//! The JSON type for voicemail messages and received faxes.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Message;
@@ -6,29 +6,30 @@ use utoipa::ToSchema;
 
 use crate::time::rfc3339;
 
-/// A message that a caller left.
+/// A voicemail message or a received fax.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MessageView {
-    /// Later calls have higher ones.
+    /// Message ID. IDs sort in chronological order. Example: `"01a2cf8b5400a7d6e5f4031221300"`.
     pub id: String,
-    /// For whom it is.
+    /// Mailbox. The extension that the message is for. Example: `"101"`.
     pub extension: String,
-    /// The caller's number.
+    /// From. The caller's number. Example: `"+442079460000"`.
     pub from: String,
-    /// The name that the caller showed.
+    /// Caller name. The display name that the caller presented. Example: `"Ben"`.
     pub name: String,
-    /// When the caller began to speak.
+    /// Time. When the recording started.
     #[schema(format = DateTime)]
     pub time: String,
-    /// How long it is.
+    /// Duration. The length of the message, in seconds. Example: `23`.
     pub seconds: u32,
-    /// Somebody has listened to it.
+    /// Heard. The message has been played or marked as heard.
     pub heard: bool,
-    /// So many times another node went on with the recording; up to a second is missing each time.
+    /// Gaps. How many times another node took over the recording. Up to one second is missing each time. For a fax, 1
+    /// means that it is incomplete. Example: `0`.
     pub gaps: u32,
-    /// It is a fax of so many pages; 0: it is spoken.
+    /// Fax pages. The number of pages of a fax. 0 for a voice message. Example: `0`.
     pub pages: u32,
-    /// The call in which it was left.
+    /// Call ID. The call in which the message was left. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
     pub call: String,
 }
 

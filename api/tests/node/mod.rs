@@ -1,4 +1,4 @@
-//! A single-node cluster with its API in this process, and a small HTTP client.
+//! Test support: an in-process single-node cluster with its API, and a minimal HTTP client.
 #![allow(dead_code, unreachable_pub, missing_docs, reason = "each test binary uses a part of it")]
 #![allow(clippy::unwrap_used, reason = "tests")]
 
@@ -25,7 +25,7 @@ pub struct Node {
     _dir: TempDir,
 }
 
-/// An answer.
+/// An HTTP response.
 #[derive(Debug)]
 pub struct Reply {
     pub status: u16,
@@ -34,7 +34,7 @@ pub struct Reply {
     pub text: String,
 }
 
-/// An event of a stream.
+/// An event received from an SSE stream.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Sent {
     pub id: String,
@@ -57,7 +57,7 @@ impl Node {
         tandem_cluster::init(&data).unwrap();
         let cluster = Cluster::start(NodeConfig::test("n1", data)).await.unwrap();
         assert!(cluster.announced(Duration::from_secs(20)).await);
-        // The leader raises the rules to the newest that every member can follow; some commands need them.
+        // Wait until the leader has raised the state machine version, because some commands need the newest.
         while cluster.view().apply_version < NEWEST_APPLY_VERSION {
             let next = cluster.applied() + 1;
             assert!(cluster.wait_applied(next, Duration::from_secs(20)).await);
@@ -86,7 +86,7 @@ impl Node {
         node
     }
 
-    /// A token of a tenant, or (without a name) of the provider.
+    /// Creates a token for a tenant, or for the provider if `tenant` is empty.
     pub async fn token(&self, tenant: &str, id: &str) -> String {
         let (secret, token) = token::generate(id.into(), ClusterTime(0)).unwrap();
         let give = Command::Configure { changes: vec![ConfigChange::put(tenant, token)] };
@@ -96,7 +96,7 @@ impl Node {
         secret
     }
 
-    /// A token that is bound to a tenant.
+    /// Creates an administrator token for a tenant.
     pub async fn tenant_token(&self, tenant: &str) -> String {
         self.token(tenant, &format!("{tenant}-admin")).await
     }
@@ -128,7 +128,7 @@ impl Node {
         self.raw(request.as_bytes()).await
     }
 
-    /// Sends bytes and reads to the end.
+    /// Sends raw bytes, and reads the response until the connection closes.
     pub async fn raw(&self, request: &[u8]) -> Reply {
         let mut stream = TcpStream::connect(self.address).await.unwrap();
         stream.write_all(request).await.unwrap();
@@ -153,7 +153,7 @@ impl Node {
         stream.write_all(request.as_bytes()).await.unwrap();
         let mut lines = BufReader::new(stream);
         let mut line = String::new();
-        // The pump has opened its feed before it sends its first line, a comment.
+        // The server subscribes to events before it sends this comment, so no later event is missed.
         while !line.starts_with(": tandem") {
             line.clear();
             assert_ne!(lines.read_line(&mut line).await.unwrap(), 0, "the stream ended");
@@ -168,7 +168,7 @@ impl Node {
 }
 
 impl Reply {
-    /// All cookies that it sets, as a browser sends them back.
+    /// The cookies that the response sets, as the value of a `Cookie` header.
     pub fn cookies(&self) -> String {
         let set = self.head.lines().filter_map(|line| line.strip_prefix("set-cookie: "));
         set.filter_map(|cookie| cookie.split(';').next()).collect::<Vec<&str>>().join("; ")
