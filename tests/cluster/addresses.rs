@@ -1,4 +1,5 @@
-//! With service addresses too, the last node takes emergency calls, and never shares an address with another machine.
+//! Service addresses (floating IPs) without a quorum: the last node still takes emergency calls, and never shares an
+//! address with another machine.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Demo, Guarded};
@@ -10,8 +11,8 @@ use std::net::SocketAddrV4;
 use std::path::Path;
 use std::process::Stdio;
 
-/// A cluster whose nodes hold 192.0.2.N and 2001:db8::N on the interface `lan`, and its carrier. The link's other end is
-/// `peer`.
+/// Starts a cluster whose nodes hold 192.0.2.N and 2001:db8::N on the interface `lan`, and a carrier. The veth's other
+/// end is `peer`.
 fn cluster() -> (Demo, Phone) {
     ip("link add lan up type veth peer name peer");
     ip("link set peer up");
@@ -37,7 +38,7 @@ fn service_address(node: u8) -> SocketAddrV4 {
     SocketAddrV4::new([192, 0, 2, node].into(), 5060)
 }
 
-/// Waits until the interface and the node's status agree that it has its addresses, or has none.
+/// Waits until both the interface and the node's status show that it holds its addresses, or that it holds none.
 #[track_caller]
 fn holds(demo: &Demo, node: u8, is_held: bool) {
     let addresses = [format!("192.0.2.{node}"), format!("2001:db8::{node}")];
@@ -50,10 +51,10 @@ fn holds(demo: &Demo, node: u8, is_held: bool) {
     });
 }
 
-/// Kills all other nodes at once, and waits until this one's lease has run out.
+/// Kills all other nodes at once, and waits until this node's lease expires.
 fn leave_alone(demo: &Demo, node: u8) {
     demo.kill_guards(&(1..=3).filter(|other| *other != node).collect::<Vec<_>>());
-    eventually(SOON, "the lease has run out", || {
+    eventually(SOON, "the lease expires", || {
         demo.metric(node, "tandem_lease_remaining_seconds").filter(|left| *left == 0.0)
     });
 }
@@ -63,7 +64,7 @@ fn has_left_address(demo: &Demo, node: u8) -> bool {
     log.contains("has left a service address")
 }
 
-/// Dials 999 at this address of a node. The call's signalling stays at that address on both legs.
+/// Dials 999 at `at`, and checks that both legs use that address in Contact.
 #[track_caller]
 fn emergency_call_connects(demo: &Demo, carrier: &mut Phone, at: SocketAddrV4) {
     let mut caller = Phone::at(&demo.account(), SocketAddrV4::new(demo.host(), 5060), at);
@@ -99,7 +100,7 @@ fn a_node_with_a_neighbour_takes_its_address_back_while_no_other_machine_uses_it
     isolated(|| {
         let (demo, mut carrier) = cluster();
         leave_alone(&demo, 1);
-        eventually(SOON, "n1 gives its addresses up first", || has_left_address(&demo, 1).then_some(()));
+        eventually(SOON, "n1 first releases its addresses", || has_left_address(&demo, 1).then_some(()));
         holds(&demo, 1, true);
         emergency_call_connects(&demo, &mut carrier, service_address(1));
 

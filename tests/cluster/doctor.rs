@@ -1,4 +1,4 @@
-//! `tandem doctor` against real nodes: all well, then with one of them gone.
+//! `tandem doctor` against real nodes: a healthy cluster, then one with a dead node.
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 fn found<'a>(checkups: &'a Value, node: &str, check: &str) -> &'a Value {
     let of_node = checkups.as_array().expect("a list").iter().find(|one| one["node"] == node);
     let findings =
-        of_node.unwrap_or_else(|| panic!("nothing of {node}"))["findings"].as_array().expect("findings");
+        of_node.unwrap_or_else(|| panic!("no report from {node}"))["findings"].as_array().expect("findings");
     findings
         .iter()
         .find(|one| one["check"] == check)
@@ -25,7 +25,7 @@ fn the_doctor_asks_every_node_and_says_what_to_do() {
         for check in ["quorum", "clock", "cluster time", "lease", "certificate", "versions", "phones"] {
             assert_eq!(found(&all, node, check)["level"], "ok", "{check} at {node}: {all:#}");
         }
-        // How fast the disk of this machine is and how full is not the test's to judge.
+        // Disk speed and free space depend on the test machine, so their levels are not checked.
         assert!(found(&all, node, "disk flush")["what"].as_str().expect("text").contains("ms, at worst"));
         assert!(found(&all, node, "disk space")["what"].as_str().expect("text").contains("GB free"));
     }
@@ -43,7 +43,7 @@ fn the_doctor_asks_every_node_and_says_what_to_do() {
         assert!(text.contains(line), "{line:?} is not in:\n{text}");
     }
 
-    // A node that hangs keeps nobody waiting for long.
+    // The CLI times out quickly on a hung node.
     demo.signal(2, "-STOP");
     let asked = Instant::now();
     let (code, _, error) = demo.cli(2, &["cluster", "status"]);

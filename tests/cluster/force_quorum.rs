@@ -1,5 +1,5 @@
-//! Two of three nodes are lost for good: the third is made a cluster of its own by the commands of the runbook, and the lost
-//! ones, back after all, do nothing.
+//! Disaster recovery with `cluster force-quorum`: two of three nodes are lost permanently, and the runbook's commands
+//! turn the third into a single-node cluster. A lost node that returns stops itself.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Demo, tandem};
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 const LONG: Duration = Duration::from_secs(20);
 
-/// Runs `cluster force-quorum` at n3 and types an answer. Its exit code and what it said on standard error.
+/// Runs `cluster force-quorum` on n3 and types `answer` at the prompt. Returns the exit code and stderr.
 fn force(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
     let config = demo.dir.join("n3/tandem.toml");
     let mut command = Command::new(tandem());
@@ -25,7 +25,7 @@ fn force(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
         .stderr(Stdio::piped())
         .spawn()
         .expect("tandem starts");
-    // It may have refused already, and read nothing.
+    // The command may already have failed without reading stdin.
     let _ = writeln!(child.stdin.take().expect("stdin"), "{answer}");
     let done = child.wait_with_output().expect("tandem ends");
     (done.status.code().unwrap_or(-1), String::from_utf8_lossy(&done.stderr).into_owned())
@@ -41,7 +41,7 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     let (code, said) = force(&demo, &["n1", "n2"], &id);
     assert!(code == 1 && said.contains("in use by another process"), "n3 runs: {said}");
     demo.kill(3);
-    // A call that n3 never hears of.
+    // A call that is never replicated to n3.
     let (a, b) = (demo.account(), demo.account());
     let mut callee = Phone::registered(&demo, &b, 2);
     demo.await_registrations(1, &b, 1);
@@ -62,7 +62,7 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     assert_eq!(code, 0, "{said}");
     assert!(said.contains("its log    ends at position"), "{said}");
     demo.restart(3);
-    let status = eventually(LONG, "n3 is a cluster of its own", || {
+    let status = eventually(LONG, "n3 is a single-node cluster", || {
         let status = demo.status(3)?;
         let nodes = status["nodes"].as_array()?;
         (status["quorum"] == true && nodes.len() == 1 && nodes[0]["state"] == "up").then_some(status)
@@ -72,23 +72,23 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
         (&serde_json::json!(2), Some("n3")),
         "{status}"
     );
-    let fork = status["fork"].as_str().expect("a fork was drawn").to_owned();
+    let fork = status["fork"].as_str().expect("a fork ID").to_owned();
     let (code, out, error) = demo.cli(3, &["cluster", "status"]);
     assert!(code == 0 && out.contains(&format!("(generation 2, fork {fork})")), "{out}{error}");
-    eventually(LONG, "its registrations are known", || {
+    eventually(LONG, "n3 still has the registration", || {
         demo.items(3, "/v1/registrations")
             .iter()
             .any(|one| one["number"] == account.number.as_str())
             .then_some(())
     });
     let mut other = Phone::new(&demo, &demo.account(), 3);
-    eventually(LONG, "it takes registrations", || {
+    eventually(LONG, "n3 accepts registrations", || {
         let contact = other.contact();
         let answer = other.try_register(&contact, 600, Duration::from_millis(500))?;
         (answer.status() == Some(200)).then_some(())
     });
 
-    assert!(demo.cdrs(3, &a, &b.number).is_empty(), "n3 never heard of the call");
+    assert!(demo.cdrs(3, &a, &b.number).is_empty(), "the call was not replicated to n3");
     let lost = demo.dir.join("n1/data").to_string_lossy().into_owned();
     let (code, out, error) = demo.cli(3, &["salvage", &lost]);
     assert_eq!((code, out.as_str()), (0, "1 CDRs brought over, 0 were known\n"), "{error}");
@@ -99,7 +99,7 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     assert_eq!((code, out.as_str()), (0, "0 CDRs brought over, 1 were known\n"), "{error}");
 
     demo.restart(1);
-    eventually(LONG, "n1, back after all, stops by itself", || {
+    eventually(LONG, "the restarted n1 stops itself", || {
         let log = std::fs::read_to_string(demo.dir.join("n1/by-hand.log")).ok()?;
         let said = log.contains("generation 2 of this cluster was forced without this node");
         (said && demo.get(1, "/healthz").is_err()).then_some(())

@@ -1,6 +1,6 @@
-//! Leases of real processes: a node that dies or falls silent is called down in time, its calls go on elsewhere, and it
-//! comes back by itself under a higher epoch.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! Leases with real processes: a node that dies or hangs is declared down in time, other nodes take over its calls, and
+//! it rejoins automatically with a higher epoch.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
 
 use crate::support::demo::{Account, Demo, Events};
 use crate::support::phone::{Call, Phone};
@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Lease, margin and one second more.
+/// Lease, margin and one second of slack.
 const CALLED_DOWN: Duration = Duration::from_millis(1_800 + 200 + 1_000);
 
-/// The epoch of a node that holds a lease.
+/// Waits until `node` holds a lease, and returns its epoch.
 #[track_caller]
 fn up(demo: &Demo, asked: u8, node: u8) -> u64 {
     eventually(SOON, &format!("n{node} is up"), || {
@@ -23,10 +23,10 @@ fn up(demo: &Demo, asked: u8, node: u8) -> u64 {
     })
 }
 
-/// Waits until the log has the end of a node's lease of `epoch`; how long that took from `since`.
+/// Waits until the end of the node's lease of `epoch` is committed. Returns the time elapsed from `since`.
 #[track_caller]
 fn down(demo: &Demo, asked: u8, node: u8, epoch: u64, since: Instant) -> Duration {
-    eventually(SOON, &format!("n{node} is called down"), || {
+    eventually(SOON, &format!("n{node} is declared down"), || {
         let member = demo.member(asked, node)?;
         let ended = member["state"] == "down" && member["lease_ms"] == 0 && member["epoch"] == epoch + 1;
         ended.then_some(())
@@ -34,7 +34,7 @@ fn down(demo: &Demo, asked: u8, node: u8, epoch: u64, since: Instant) -> Duratio
     since.elapsed()
 }
 
-/// A call that talks, owned by the node at which its caller is registered.
+/// Sets up an answered call that is owned by node `at`, where the caller is registered.
 fn talking(demo: &Demo, at: u8, other: u8) -> (Phone, Phone, Call) {
     let (caller, callee) = (demo.account(), demo.account());
     let mut caller = Phone::registered(demo, &caller, at);
@@ -48,16 +48,16 @@ fn talking(demo: &Demo, at: u8, other: u8) -> (Phone, Phone, Call) {
     (caller, callee, inc)
 }
 
-/// The call of a node that was called down goes on at another one.
+/// Waits until another node has taken over the call of the node `left`.
 fn goes_on_elsewhere(demo: &Demo, asked: u8, left: &str) {
-    eventually(SOON, "its call goes on elsewhere", || {
+    eventually(SOON, "another node takes over the call", || {
         let calls = demo.items(asked, "/v1/calls");
         let [call] = calls.as_slice() else { return None };
         (call["node"] != left && call["epoch"].as_u64()? > 1).then_some(())
     });
 }
 
-/// The one CDR of a call, the same on these nodes.
+/// Checks that the call has exactly one CDR, identical on these nodes.
 fn one_cdr(demo: &Demo, nodes: &[u8], caller: &Account, callee: &Account) {
     let cdrs = nodes.iter().map(|node| {
         eventually(SOON, &format!("the CDR on n{node}"), || {
@@ -81,7 +81,7 @@ fn told(events: &Events, name: &str, of: Value) {
     eventually(SOON, &format!("{name} {of} among the events"), || is_told(events, name, &of).then_some(()));
 }
 
-/// Waits until a watcher has printed something.
+/// Waits until the output of `cluster status --watch` contains `text`.
 #[track_caller]
 fn shown(watched: &Path, text: &str) {
     eventually(SOON, &format!("{text:?} in {}", watched.display()), || {
@@ -92,7 +92,7 @@ fn shown(watched: &Path, text: &str) {
 #[track_caller]
 fn registers_again(demo: &Demo, node: u8) {
     let mut phone = Phone::new(demo, &demo.account(), node);
-    eventually(SOON, &format!("n{node} takes registrations"), || {
+    eventually(SOON, &format!("n{node} accepts registrations"), || {
         let contact = phone.contact();
         let answer = phone.try_register(&contact, 600, Duration::from_millis(500))?;
         (answer.status() == Some(200)).then_some(())
@@ -105,25 +105,25 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     let first = up(&demo, 1, 3);
     let events = demo.events(1);
 
-    // Killed, while somebody watches there first.
+    // Kill n3 while `cluster status --watch` is connected to it.
     let (watching, watched) = demo.watching(&[3, 1]);
     shown(&watched, "quorum    yes");
     let (caller, mut callee, mut call) = talking(&demo, 3, 2);
     let killed = Instant::now();
     demo.kill(3);
     let took = down(&demo, 1, 3, first, killed);
-    assert!(took <= timing::limit(CALLED_DOWN), "called down after {took:?}");
-    println!("killed: called down after {took:?}");
+    assert!(took <= timing::limit(CALLED_DOWN), "declared down after {took:?}");
+    println!("killed: declared down after {took:?}");
     goes_on_elsewhere(&demo, 1, "n3");
     let answer = callee.bye(&mut call);
-    assert_eq!(answer.status(), Some(200), "n2 knows who has the call of n3: {}", answer.start);
+    assert_eq!(answer.status(), Some(200), "n2 knows the call's new owner: {}", answer.start);
     one_cdr(&demo, &[1, 2], &caller.account, &callee.account);
     told(&events, "node.down", json!({"node": "n3", "cause": "died"}));
     demo.restart(3);
     assert_eq!(up(&demo, 1, 3), first + 1);
     told(&events, "node.up", json!({"node": "n3"}));
     told(&events, "node.returned", json!({"node": "n3", "epoch": first + 1, "restarted": true}));
-    assert!(!is_told(&events, "node.fenced", &json!({})), "it was known to be dead");
+    assert!(!is_told(&events, "node.fenced", &json!({})), "a node that is known to be dead is not fenced");
     for line in ["n3 down (died)", "1 call n3 -> n", &format!("n3 returned, epoch {} (restarted)", first + 1)]
     {
         shown(&watched, line);
@@ -132,7 +132,7 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     registers_again(&demo, 3);
     one_cdr(&demo, &[1, 2, 3], &caller.account, &callee.account);
 
-    // Paused.
+    // Pause n3.
     let (mut caller, mut callee, mut call) = talking(&demo, 3, 2);
     let mut over_tcp = Phone::over_tcp(&demo, &demo.account(), 3);
     over_tcp.register();
@@ -141,7 +141,7 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     let paused = Instant::now();
     demo.signal(3, "-STOP");
     let took = down(&demo, 1, 3, first + 1, paused);
-    assert!(took <= timing::limit(CALLED_DOWN), "called down after {took:?}");
+    assert!(took <= timing::limit(CALLED_DOWN), "declared down after {took:?}");
     goes_on_elsewhere(&demo, 1, "n3");
     std::thread::sleep(Duration::from_secs(4).saturating_sub(paused.elapsed()));
     demo.signal(3, "-CONT");
@@ -153,9 +153,9 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     for line in ["n3 down (silent)", "1 call n3 -> n", &format!("n3 returned, epoch {}\n", first + 2)] {
         shown(&watched, line);
     }
-    println!("paused: called down after {took:?}, up again {:?} after it went on", back.elapsed());
+    println!("paused: declared down after {took:?}, up again {:?} after SIGCONT", back.elapsed());
     registers_again(&demo, 3);
-    eventually(SOON, "it has dropped its call and the media of it", || {
+    eventually(SOON, "n3 drops the call and its media session", || {
         let gone = demo.metric(3, "tandem_calls_active")? == 0.0
             && demo.metric(3, "tandem_rtp_sessions")? == 0.0
             && demo.metric(3, "tandem_calls_lost_total")? == 1.0;
@@ -166,12 +166,12 @@ fn a_node_that_dies_or_is_paused_is_called_down_in_time_and_comes_back_under_a_h
     let heard = Duration::from_millis(300);
     assert!(
         !caller.hears("BYE", heard) && !callee.hears("BYE", heard),
-        "it spoke for a call that it had lost"
+        "n3 sent BYE for a call that it no longer owns"
     );
     assert_eq!(callee.bye(&mut call).status(), Some(200));
     one_cdr(&demo, &[1, 2, 3], &caller.account, &callee.account);
 
-    // Nobody else was.
+    // The other nodes were never declared down.
     assert_eq!((up(&demo, 2, 1), up(&demo, 2, 2)), (first, first));
     assert_eq!(demo.metric(3, "tandem_node_epoch"), Some(3.0), "it began with epoch {first}");
     assert!(demo.metric(1, "tandem_lease_renewals_total").is_some_and(|count| count > 5.0));

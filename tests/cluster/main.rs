@@ -1,6 +1,6 @@
-//! Nodes that come, go, are alone or older than others; and what an operator does about them.
+//! Cluster operations: membership changes, leases, quorum loss, upgrades, and the operator's commands for them.
 //!
-//! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
+//! The tests of one file share a cluster. `tests/run e2e NAME` runs one file in its own process.
 
 mod addresses;
 mod clock;

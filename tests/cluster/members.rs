@@ -1,4 +1,4 @@
-//! A machine is lost for good: the operator removes it and a new one takes its place, by the commands of the runbook.
+//! Membership changes: the operator removes a permanently lost node and adds a new one with the runbook's commands.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 const LONG: Duration = Duration::from_secs(20);
 
-/// A machine like n3 with an empty data directory, prepared by `cluster join`; started by `Demo::restart(4)`.
+/// Prepares n4 with `cluster add` and `cluster join`. Start it with `Demo::restart(4)`.
 fn new_machine(demo: &Demo) {
     let path = demo.config_of(4);
     let (code, _, error) = demo.cli(1, &["cluster", "add", "n2"]);
@@ -27,7 +27,8 @@ fn new_machine(demo: &Demo) {
     assert_eq!(code, 0, "{error}");
 }
 
-/// n3 is not running: a copy of its directory is no node, and nothing is made anew beside what is there.
+/// With n3 stopped, checks that a copy of its data directory does not start, and that `cluster init` refuses a used
+/// directory or address.
 fn copies_are_refused(demo: &Demo) {
     let path = demo.config_of(5).to_string_lossy().into_owned();
     let data = demo.dir.join("n3/data").to_string_lossy().into_owned();
@@ -47,14 +48,14 @@ fn copies_are_refused(demo: &Demo) {
     assert_eq!((code, error.contains("a node runs at")), (1, true), "{error}");
 }
 
-/// The cluster port answers nobody but in TLS; who speaks something else is in the log.
+/// Checks that the cluster port accepts only TLS, and logs a peer that sends plain text.
 fn the_cluster_port_speaks_tls_alone(demo: &Demo) {
     let mut stream = TcpStream::connect((*demo.sip(1).ip(), 7400)).expect("the cluster port");
     stream.write_all(b"TNDM is what nodes once said in the clear").expect("sent");
     let mut answer = Vec::new();
     let _ = stream.read_to_end(&mut answer);
-    assert!(answer.len() <= 7, "an alert of TLS at most: {answer:?}");
-    eventually(LONG, "the log names it", || demo.logs().contains("does not speak TLS").then_some(()));
+    assert!(answer.len() <= 7, "at most a TLS alert: {answer:?}");
+    eventually(LONG, "the plain-text peer is logged", || demo.logs().contains("does not speak TLS").then_some(()));
 }
 
 #[test]
@@ -65,7 +66,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     eventually(LONG, "n2 leads", || (demo.leader(1) == Some(2)).then_some(()));
 
     the_cluster_port_speaks_tls_alone(&demo);
-    eventually(LONG, "the cluster key is changed, once the newest rules are in force", || {
+    eventually(LONG, "the cluster key is rotated once the newest state machine version is active", || {
         let (code, out, _) = demo.cli(1, &["cluster", "rotate-key"]);
         (code == 0 && out.contains("is in use")).then_some(())
     });
@@ -75,7 +76,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     assert_eq!((code, error.contains("node n3 could not be given the new one")), (1, true), "{error}");
     copies_are_refused(&demo);
     let (code, _, error) = demo.cli(1, &["cluster", "remove", "n1"]);
-    assert_eq!(code, 1, "n1 runs, and n1 and n2 are all that is left of a quorum");
+    assert_eq!(code, 1, "n1 is running, and the quorum needs both n1 and n2");
     assert!(error.contains("it still runs: stop it first"), "{error}");
     let (code, _, error) = demo.cli(1, &["cluster", "remove", "n9"]);
     assert_eq!((code, error.contains("no node n9")), (1, true), "{error}");
@@ -85,7 +86,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     demo.restart(3);
     new_machine(&demo);
     demo.restart(4);
-    eventually(LONG, "n4 votes, and n3 is no member", || {
+    eventually(LONG, "n4 is a voter and n3 is not", || {
         (demo.voters(1) == ["n1", "n2", "n4"]).then_some(())
     });
     let (code, _, error) = demo.cli(1, &["cluster", "hash"]);
@@ -93,7 +94,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     let status = demo.json(1, &["cluster", "status"]);
     assert_eq!(status["survives"]["any_one_node"], true, "{status}");
     demo.kill(1);
-    eventually(LONG, "n2 and n4 go on without n1", || {
+    eventually(LONG, "n2 and n4 keep a quorum without n1", || {
         let status = demo.status(4)?;
         (status["quorum"] == true && status["leader"] != "n1").then_some(())
     });

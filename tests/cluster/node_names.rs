@@ -1,4 +1,4 @@
-//! Records show the name of their node, also after the node was removed.
+//! CDRs and events show the name of their node, even after the node is removed.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -26,7 +26,7 @@ fn a_removed_node_keeps_its_name_on_old_and_new_nodes() {
     for node in [1, 4] {
         assert_eq!(demo.json(node, &["cdrs", "--tenant", "acme"])[0]["node"], "n3");
         let events = demo.all_events(node);
-        let removed = eventually(SOON, "the event of the removal", || {
+        let removed = eventually(SOON, "the node.removed event", || {
             events.told().into_iter().find(|event| event["event"] == "node.removed")
         });
         assert_eq!(removed["node"], "n3");

@@ -1,6 +1,6 @@
-//! Two of three nodes die: the third says at once that it takes nothing new, goes on with the calls that it has, and serves
-//! again when the others are back.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! Quorum loss: when two of three nodes die, the third promptly rejects new requests with 503 and keeps its calls. It
+//! resumes service when the others return.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
@@ -9,11 +9,10 @@ use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::{Duration, Instant};
 
-/// What an operator may rely on.
+/// The guaranteed time to detect the loss of quorum.
 const AT_ONCE: Duration = Duration::from_secs(2);
 
-/// REGISTER and INVITE of phones that the node has not seen are refused within two seconds of `since`, and say when to try
-/// again.
+/// Checks that REGISTER and INVITE from a new phone get 503 with Retry-After within two seconds of `since`.
 fn refuses_at_once(demo: &Demo, node: u8, account: &Account, since: Instant) {
     let mut phone = Phone::new(demo, account, node);
     let contact = phone.contact();
@@ -22,8 +21,8 @@ fn refuses_at_once(demo: &Demo, node: u8, account: &Account, since: Instant) {
         (answer.status() == Some(503)).then_some(answer)
     });
     let known = since.elapsed();
-    assert!(known < timing::limit(AT_ONCE), "no quorum, known after {known:?}");
-    println!("n{node}: no quorum, known after {known:?}");
+    assert!(known < timing::limit(AT_ONCE), "quorum loss detected after {known:?}");
+    println!("n{node}: quorum loss detected after {known:?}");
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
     let asked = Instant::now();
     let mut call = phone.call("101");
@@ -43,28 +42,28 @@ fn shows_no_quorum(demo: &Demo, node: u8) {
     assert!(metrics.lines().any(|line| line == "tandem_quorum 0"), "{metrics}");
 }
 
-/// What is left of the lease that the node holds.
+/// The remaining time of the node's lease.
 fn lease_s(demo: &Demo, node: u8) -> f64 {
-    demo.metric(node, "tandem_lease_remaining_seconds").expect("a figure")
+    demo.metric(node, "tandem_lease_remaining_seconds").expect("a metric")
 }
 
 fn serves_again(demo: &Demo, node: u8) {
     let account = demo.account();
     let mut phone = Phone::new(demo, &account, node);
     let contact = phone.contact();
-    eventually(Duration::from_secs(20), "REGISTER is taken again", || {
+    eventually(Duration::from_secs(20), "REGISTER is accepted again", || {
         let answer = phone.try_register(&contact, 600, Duration::from_millis(500))?;
         (answer.status() == Some(200)).then_some(())
     });
     eventually(SOON, "the node is ready again", || {
         demo.get(node, "/readyz").is_ok_and(|(status, _)| status == 200).then_some(())
     });
-    // What it did so far may have been under the last of the lease that it held before; the next one is there at once.
+    // The node may have served so far on the remainder of its old lease. The renewal must follow promptly.
     eventually(AT_ONCE, "its lease is renewed", || (lease_s(demo, node) > 1.3).then_some(()));
     Talk::begin(demo, (node, node)).end();
 }
 
-/// Kills the two others under a call of `node`, and brings them back.
+/// Kills the two other nodes during a call on `node`, then restarts them.
 fn alone_and_back(demo: &Demo, node: u8) {
     let mut talk = Talk::begin(demo, (node, node));
     let stranger = demo.account();
@@ -72,7 +71,8 @@ fn alone_and_back(demo: &Demo, node: u8) {
     others.iter().for_each(|other| demo.kill(*other));
     refuses_at_once(demo, node, &stranger, Instant::now());
     talk.caller.hang_up(&mut talk.out);
-    // Under its lease, which it may give up 0.2 s before the end, it passes that on; else under the next one.
+    // The node relays the BYE while it has a lease, which it may give up 0.2 s early. Otherwise it does so under the
+    // next lease.
     let speaks = lease_s(demo, node) > 0.25;
     if speaks {
         talk.callee.ended(&talk.inc);
@@ -105,8 +105,8 @@ fn a_node_whose_link_to_the_leader_is_cut_calls_nobody_down_who_works() {
     demo.fault(asked, &format!("cut n{leader}"));
     demo.fault(leader, &format!("cut n{asked}"));
     let lost = |node| demo.member(asked, node).is_some_and(|member| member["state"] == "down");
-    eventually(SOON, "the node itself is down: its lease is over", || lost(asked).then_some(()));
-    // Its count of the others' leases has run out as well.
+    eventually(SOON, "the node shows itself as down after its lease expires", || lost(asked).then_some(()));
+    // Wait until its own timers for the other nodes' leases have expired too.
     std::thread::sleep(Duration::from_secs(2));
     let status = demo.status(asked).expect("a status");
     let shown = |node| demo.member(asked, node).expect("a member");

@@ -1,6 +1,6 @@
-//! All three machines of a cluster are replaced, one by one, while phones register and call: what was acknowledged is
-//! on the new three, every CDR of the old ones too.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! Rolling replacement of all three machines while phones register and call. The new nodes have every acknowledged
+//! write, including the old nodes' CDRs.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::eventually;
@@ -12,27 +12,27 @@ use std::time::{Duration, Instant};
 
 const LONG: Duration = Duration::from_secs(30);
 
-/// The nodes that phones use, and what those said yes to.
+/// The nodes that phones use, and the requests that those nodes acknowledged.
 struct Load {
     serving: Mutex<Vec<u8>>,
     /// Node, number and Contact user.
     registrations: Mutex<BTreeSet<(u8, String, String)>>,
-    /// Answered and ended calls, by the numbers of both.
+    /// Completed calls, by caller and callee number.
     calls: Mutex<BTreeMap<(String, String), usize>>,
     stop: AtomicBool,
     next: AtomicUsize,
 }
 
 impl Load {
-    /// The `turn`th of those that serve.
+    /// Picks a serving node, round robin.
     fn node(&self, turn: usize) -> u8 {
-        let serving = self.serving.lock().expect("no panic inside");
+        let serving = self.serving.lock().expect("not poisoned");
         serving[turn % serving.len()]
     }
 
     fn counts(&self) -> (usize, usize) {
-        let calls = self.calls.lock().expect("no panic inside").values().sum();
-        (self.registrations.lock().expect("no panic inside").len(), calls)
+        let calls = self.calls.lock().expect("not poisoned").values().sum();
+        (self.registrations.lock().expect("not poisoned").len(), calls)
     }
 
     fn stopped(&self) -> bool {
@@ -59,7 +59,7 @@ fn keep_registering(demo: &Demo, load: &Load) {
         let answer = phone.try_register(&format!("<sip:{user}@{local}>"), 3600, Duration::from_secs(2));
         if answer.is_some_and(|answer| answer.status() == Some(200)) {
             let known = (node, account.number.clone(), user);
-            load.registrations.lock().expect("no panic inside").insert(known);
+            load.registrations.lock().expect("not poisoned").insert(known);
         }
         std::thread::sleep(Duration::from_millis(150));
     }
@@ -77,23 +77,23 @@ fn keep_calling(demo: &Demo, load: &Load, (caller, callee): (Account, Account)) 
         let there = there.is_some_and(|answer| answer.status() == Some(200));
         if there && a.try_call(&mut b, Duration::from_secs(3)).is_ok() {
             let numbers = (caller.number.clone(), callee.number.clone());
-            *load.calls.lock().expect("no panic inside").entry(numbers).or_default() += 1;
+            *load.calls.lock().expect("not poisoned").entry(numbers).or_default() += 1;
         }
         std::thread::sleep(Duration::from_millis(100));
     }
 }
 
-/// What an operator does: the new one joins and votes, then the old one goes.
+/// Follows the runbook: the new node joins and becomes a voter, then the old node is removed.
 fn replace(demo: &Demo, load: &Load, old: u8, new: u8) {
     let began = Instant::now();
     demo.join_machine(new, old);
     demo.restart(new);
-    eventually(LONG, &format!("n{new} votes and may take calls"), || {
+    eventually(LONG, &format!("n{new} is a voter and ready"), || {
         let ready = demo.get(new, "/readyz").is_ok_and(|(status, _)| status == 200);
         (ready && demo.voters(new).contains(&format!("n{new}"))).then_some(())
     });
     {
-        let mut serving = load.serving.lock().expect("no panic inside");
+        let mut serving = load.serving.lock().expect("not poisoned");
         serving.retain(|node| *node != old);
         serving.push(new);
     }
@@ -116,7 +116,7 @@ fn replace(demo: &Demo, load: &Load, old: u8, new: u8) {
     assert_eq!(code, 0, "{error}");
     println!("n{old} replaced by n{new} in {:?}", began.elapsed());
     let (registrations, calls) = load.counts();
-    eventually(LONG, "registrations and calls keep coming", || {
+    eventually(LONG, "registrations and calls continue", || {
         let now = load.counts();
         (now.0 > registrations + 5 && now.1 > calls + 2).then_some(())
     });
@@ -140,7 +140,7 @@ fn three_machines_are_replaced_one_by_one_under_load_and_nothing_acknowledged_is
             let (demo, load) = (&demo, &load);
             scope.spawn(move || keep_calling(demo, load, pair));
         }
-        eventually(LONG, "registrations and calls come", || {
+        eventually(LONG, "the first registrations and calls succeed", || {
             let (registrations, calls) = load.counts();
             (registrations > 10 && calls > 3).then_some(())
         });
@@ -154,14 +154,14 @@ fn three_machines_are_replaced_one_by_one_under_load_and_nothing_acknowledged_is
     assert_eq!(demo.voters(4), ["n4", "n5", "n6"]);
     let (code, out, error) = demo.cli(5, &["cluster", "hash"]);
     assert_eq!(code, 0, "{out}{error}");
-    // Bindings of a removed node went with it; those that the new ones took are there.
-    let acknowledged = load.registrations.into_inner().expect("no panic inside");
+    // A removed node's bindings are deleted with it. Those that the new nodes accepted must remain.
+    let acknowledged = load.registrations.into_inner().expect("not poisoned");
     let acknowledged: BTreeSet<(String, String)> = acknowledged
         .into_iter()
         .filter(|(node, ..)| *node > 3)
         .map(|(_, number, user)| (number, user))
         .collect();
-    let calls = load.calls.into_inner().expect("no panic inside");
+    let calls = load.calls.into_inner().expect("not poisoned");
     for node in 4..=6 {
         let tenants: BTreeSet<String> = demo
             .items(node, "/v1/tenants")
@@ -188,7 +188,7 @@ fn three_machines_are_replaced_one_by_one_under_load_and_nothing_acknowledged_is
     }
 }
 
-/// Different answered CDRs from one number to another, over all pages.
+/// Counts the answered CDRs from one number to another across all pages, and checks that none is duplicated.
 fn answered(demo: &Demo, node: u8, from: &str, to: &str) -> usize {
     let (mut ids, mut cursor) = (BTreeSet::new(), String::new());
     loop {
@@ -197,7 +197,7 @@ fn answered(demo: &Demo, node: u8, from: &str, to: &str) -> usize {
         let page: serde_json::Value = serde_json::from_str(&body).expect("JSON");
         for cdr in page["items"].as_array().expect("items") {
             if cdr["from"] == from && cdr["to"] == to && cdr["status"] == "answered" {
-                assert!(ids.insert(cdr["id"].to_string()), "a CDR is there twice");
+                assert!(ids.insert(cdr["id"].to_string()), "duplicate CDR");
             }
         }
         match page["next_cursor"].as_str() {

@@ -1,4 +1,4 @@
-//! One node as its systemd unit runs it: a user without rights, and a config directory that belongs to root.
+//! Runs one node as its systemd unit does: as an unprivileged user, with a config directory that root owns.
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use std::fs::{self, Permissions};
@@ -10,10 +10,10 @@ use crate::support::demo::{Guarded, tandem};
 use crate::support::subnet;
 use crate::support::{SOON, eventually, is_root};
 
-/// Debian's `nobody`, who owns nothing.
+/// UID of Debian's `nobody`.
 const NOBODY: u32 = 65_534;
 
-/// Directories as a machine has them: `etc` that the node can't write, `state` and `run` of its own.
+/// The directories of an installed node: `etc` is read-only for it, `state` and `run` are its own.
 struct Machine {
     dir: PathBuf,
     address: String,
@@ -21,7 +21,7 @@ struct Machine {
 
 impl Machine {
     fn new(net: u8) -> Machine {
-        // Outside of the build directory, whose parents may be closed to other users.
+        // Not in the build directory, whose parents may be inaccessible to other users.
         let dir = std::env::temp_dir().join(format!("tandem-service-{net}-{}", std::process::id()));
         let machine = Machine { dir, address: format!("127.0.{net}.1") };
         for folder in ["etc", "state", "run"] {
@@ -52,7 +52,7 @@ impl Machine {
         )
     }
 
-    /// `tandem` with these words and this config, as somebody without rights.
+    /// The command line that runs `tandem` unprivileged, with these arguments and one environment setting.
     fn words(&self, arguments: &[&str], setting: &str) -> Vec<String> {
         let nobody = NOBODY.to_string();
         let user = ["setpriv", "--reuid", &nobody, "--regid", &nobody, "--clear-groups"];
@@ -78,7 +78,7 @@ impl Machine {
 
     #[track_caller]
     fn await_phones(&self) {
-        eventually(SOON * 2, "phones are served", || self.log().contains("phones are served").then_some(()));
+        eventually(SOON * 2, "the node serves SIP", || self.log().contains("phones are served").then_some(()));
     }
 }
 
@@ -103,11 +103,11 @@ fn a_node_runs_as_a_user_who_can_not_write_beside_its_config() {
     machine.await_phones();
     let pid = fs::read_to_string(run.join("tandem.pid")).expect("tandem.pid");
     let line = fs::read_to_string(format!("/proc/{}/cmdline", pid.trim())).expect("a process");
-    assert!(line.contains("--guarded-by"), "the pid is that of the process that speaks SIP: {line:?}");
+    assert!(line.contains("--guarded-by"), "the pid file names the worker, not the watchdog: {line:?}");
     node.stop();
-    assert_eq!(fs::read_dir(&run).expect("a folder").count(), 0, "an orderly end takes the file away");
+    assert_eq!(fs::read_dir(&run).expect("a folder").count(), 0, "a clean shutdown removes the pid file");
 
-    // Started by hand, without a runtime directory: nothing can be written, and phones are served all the same.
+    // Started manually, without a runtime directory, the node cannot write a pid file but still serves SIP.
     let mut node = machine.run_node("A=b");
     machine.await_phones();
     assert!(machine.log().contains("no pid file"), "{}", machine.log());

@@ -1,4 +1,4 @@
-//! A cluster of the last release is upgraded node by node while it carries calls.
+//! Rolling upgrade from the last release while calls are active.
 //!
 //! `TANDEM_RELEASED_BIN` names the released binary. `make chaos` builds it with `tests/build-released`.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]

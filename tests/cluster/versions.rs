@@ -1,5 +1,5 @@
-//! An older and a newer release in one cluster: the rules that all know are in force, and newer ones come by themselves once
-//! the last node has them. There is no older release to run: a test build passes for one.
+//! Mixed releases in one cluster: the state machine version stays at the highest that all nodes support, and advances
+//! automatically once the last node is upgraded. A test build imitates the older release.
 #![cfg(feature = "faults")]
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
@@ -10,7 +10,7 @@ use crate::support::{SOON, eventually};
 use std::time::Duration;
 
 const LONG: Duration = Duration::from_secs(40);
-/// Nobody can say what a node is emptied for.
+/// A version without drain reasons.
 const OLDER: u16 = 1;
 const NEWER: u16 = tandem_state::tables::NEWEST_APPLY_VERSION;
 
@@ -18,14 +18,14 @@ const NEWER: u16 = tandem_state::tables::NEWEST_APPLY_VERSION;
 const NEWER_FIELDS: &str = r#"{"tenants": [{"name": "early", "domain": "early.example", "extensions": [
     {"number": "101", "password": "a-long-one-please", "pin": "4711", "asks_pin": true}]}]}"#;
 
-/// Stops a node in order, as an upgrade does.
+/// Stops a node gracefully, as an upgrade does.
 fn stop(demo: &Demo, node: u8) {
     let process = demo.pid(node);
     demo.signal(node, "-TERM");
     demo.await_end(process);
 }
 
-/// Waits until a node is back and votes.
+/// Waits until a node is up and a voter.
 fn is_back(demo: &Demo, asked: u8, node: u8) {
     eventually(LONG, &format!("n{node} is back"), || {
         let member = demo.member(asked, node)?;
@@ -34,7 +34,7 @@ fn is_back(demo: &Demo, asked: u8, node: u8) {
     });
 }
 
-/// Waits until a node says which rules are in force.
+/// Waits until doctor on `node` reports this state machine version. Returns the finding's text.
 fn in_force(demo: &Demo, node: u8, rules: u16) -> String {
     let wanted = format!("rules {rules} are in force");
     eventually(LONG, &format!("at n{node}: {wanted}"), || {
@@ -43,7 +43,7 @@ fn in_force(demo: &Demo, node: u8, rules: u16) -> String {
     })
 }
 
-/// Calls, registrations and changes of the configuration, from each release to the other.
+/// Checks that calls, registrations and configuration changes work between the releases, in both directions.
 fn serves(demo: &Demo, numbers: [&str; 2]) {
     for ((caller, callee), number) in [(1, 3), (3, 2)].into_iter().zip(numbers) {
         let mut talk = Talk::begin(demo, (caller, callee));
@@ -62,7 +62,7 @@ fn serves(demo: &Demo, numbers: [&str; 2]) {
     assert_eq!(code, 0, "{error}");
 }
 
-/// Empties n2 for a reason, and says what the cluster knows of it.
+/// Drains n2 with a reason, and returns the reason that the cluster status shows.
 fn reason_shown(demo: &Demo, asked: u8) -> String {
     let (code, _, error) = demo.cli(asked, &["node", "drain", "n2", "--reason", "new kernel"]);
     assert_eq!(code, 0, "{error}");
@@ -95,7 +95,7 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
     let (status, body) = demo
         .ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme", "extension": "101", "once": true}"#)
         .expect("the API answers");
-    assert_eq!(status, 409, "a one-time token must not become a lasting one: {body}");
+    assert_eq!(status, 409, "a one-time token must not become a reusable one: {body}");
 
     stop(&demo, 3);
     demo.restart(3);
@@ -109,14 +109,14 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
 
     stop(&demo, 3);
     demo.restart_as(3, &release_of_rules(OLDER));
-    eventually(LONG, "n3, of the older release, ends and says why", || {
+    eventually(LONG, "n3 exits on the older release and logs why", || {
         let log = std::fs::read_to_string(demo.dir.join("n3/by-hand.log")).ok()?;
         let why = format!(
             "apply version {NEWER} is in force, and this release follows {OLDER} at most: install a newer one"
         );
         (log.contains(&why) && demo.get(3, "/healthz").is_err()).then_some(())
     });
-    eventually(SOON, "the others go on", || (demo.status(1)?["quorum"] == true).then_some(()));
+    eventually(SOON, "the other nodes keep a quorum", || (demo.status(1)?["quorum"] == true).then_some(()));
     demo.restart(3);
     is_back(&demo, 1, 3);
     in_force(&demo, 3, NEWER);

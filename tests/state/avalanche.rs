@@ -1,7 +1,7 @@
-//! After a power cut all phones of a town register in the same second: they are let in at the rate that the cluster
-//! commits, the rest are told when to come again, and no node takes another one for dead meanwhile.
+//! Registration avalanche: after a power cut, all phones of a town register in the same second. Tandem admits them at
+//! the Raft commit rate and defers the rest with Retry-After, and no node is declared down meanwhile.
 #![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
 
 use crate::support;
 use crate::support::demo::Demo;
@@ -55,7 +55,7 @@ fn options(demo: &Demo) -> Options {
 }
 
 fn epochs(demo: &Demo) -> Vec<Value> {
-    let nodes = eventually(support::SOON, "n1 tells of all three nodes", || {
+    let nodes = eventually(support::SOON, "n1 shows all three nodes as up", || {
         let nodes = demo.status(1)?["nodes"].as_array()?.clone();
         (nodes.len() == 3 && nodes.iter().all(|node| node["state"] == "up")).then_some(nodes)
     });
@@ -72,11 +72,11 @@ fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing()
     let demo = Demo::start_with(&town());
     let before = epochs(&demo);
     let events = demo.events(1);
-    // On a fast disk so few phones would be no avalanche.
+    // Slow the disks, or so few phones would not overload the Raft log.
     for node in 1..=3 {
         assert_eq!(demo.fault(node, "disk slow 300"), "done");
     }
-    let report = register::run(&options(&demo)).expect("the phones have their address");
+    let report = register::run(&options(&demo)).expect("the phones bind their address");
     println!("{report}");
 
     let avalanche = &report["avalanche"];
@@ -91,12 +91,12 @@ fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing()
     assert_eq!(held, PHONES as u64);
     let admitted = counted(&demo, "tandem_register_admitted_total");
     let once = PHONES as f64..1.1 * PHONES as f64;
-    assert!(once.contains(&admitted), "each phone needs the log once and its refresh does not: {admitted}");
+    assert!(once.contains(&admitted), "each phone costs one Raft entry and a refresh costs none: {admitted}");
     let deferred = counted(&demo, "tandem_register_deferred_total");
     assert!(deferred >= avalanche["deferred"].as_u64().expect("a count") as f64, "{deferred}: {report}");
-    assert!(avalanche["deferred"].as_u64() > Some(0), "nobody was sent away: this was none: {report}");
+    assert!(avalanche["deferred"].as_u64() > Some(0), "no REGISTER was deferred, so there was no overload: {report}");
 
-    // A few refreshes may meet a moment without a quorum, when the machine is busy with other work.
+    // On a busy machine, a few refreshes may hit a brief loss of quorum.
     assert!(report["registered"].as_u64() >= Some(PHONES as u64 * 9 / 10), "{report}");
     let down = events.told().into_iter().filter(|event| event["event"] == "node.down");
     assert_eq!(down.collect::<Vec<Value>>(), Vec::<Value>::new());

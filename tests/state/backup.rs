@@ -1,4 +1,4 @@
-//! A backup is taken while nodes work, and a new cluster is made of it beside the old one.
+//! Backup and restore: takes a backup of a running cluster, and restores it as a new cluster next to the old one.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::fs;
@@ -15,7 +15,7 @@ use serde_json::Value;
 
 const LONG: Duration = Duration::from_secs(20);
 
-/// Runs the program with a passphrase; its exit code, what it printed, what it said.
+/// Runs `tandem` with a token and a passphrase. Returns the exit code, stdout and stderr.
 fn run(token: &str, passphrase: &str, arguments: &[&str]) -> (i32, String, String) {
     let done = Command::new(tandem())
         .args(arguments)
@@ -38,7 +38,7 @@ fn asked(net: u8, token: &str, arguments: &[&str]) -> Option<Value> {
     (code == 0).then(|| serde_json::from_str(&out).expect("JSON"))
 }
 
-/// The config of a first node on the other net, with an empty data directory.
+/// Writes the config of a first node on the subnet `new`, and returns its path.
 fn new_machine(demo: &Demo, new: u8) -> String {
     let old = demo.net;
     let folder = demo.dir.join("new");
@@ -79,7 +79,7 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     let (code, _, error) = run(demo.token(), good, &["backup", &file, "--api", &here]);
     assert!(code == 1 && error.contains("is there already"), "{error}");
     let sealed = fs::read(&file).expect("the backup");
-    assert!(!sealed.windows(12).any(|bytes| bytes == b"acme.example"), "it is sealed");
+    assert!(!sealed.windows(12).any(|bytes| bytes == b"acme.example"), "the backup is encrypted");
 
     let config = new_machine(&demo, new);
     let (code, _, error) = run("", "another passphrase", &["restore", &file, "--config", &config]);
@@ -96,14 +96,14 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     let (code, _, error) = run("", good, &["restore", &file, "--config", &elsewhere.to_string_lossy()]);
     assert!(code == 1 && error.contains("is not empty") && kept.exists(), "{error}");
     fs::write(demo.dir.join("longer"), [&sealed[..], b"x"].concat()).expect("a file");
-    fs::remove_file(&kept).expect("it is there");
+    fs::remove_file(&kept).expect("the file exists");
     let longer = demo.dir.join("longer").to_string_lossy().into_owned();
     let (code, _, error) = run("", good, &["restore", &longer, "--config", &elsewhere.to_string_lossy()]);
     assert!(code == 1 && error.contains("more follows its end"), "{error}");
-    assert_eq!(fs::read_dir(other.join("data")).expect("a folder").count(), 0, "nothing stays behind");
+    assert_eq!(fs::read_dir(other.join("data")).expect("a folder").count(), 0, "a failed restore leaves no files");
 
     let _node = start(&config);
-    let status = eventually(LONG, "the new cluster stands", || {
+    let status = eventually(LONG, "the new cluster is up", || {
         let status = asked(new, demo.token(), &["cluster", "status"])?;
         (status["quorum"] == true && status["nodes"][0]["state"] == "up").then_some(status)
     });
@@ -122,13 +122,13 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     let kept =
         fs::read_dir(Path::new(&config).with_file_name("data").join("files")).expect("a folder").flatten();
     let kept: Vec<Vec<u8>> = kept.filter_map(|file| fs::read(file.path()).ok()).collect();
-    assert!(kept.contains(&fs::read(&sound).expect("the sound")), "prompts are in it");
+    assert!(kept.contains(&fs::read(&sound).expect("the WAV file")), "the backup contains prompts");
     let registrations = asked(new, demo.token(), &["registrations"]).expect("a list");
     assert_eq!(registrations["items"].as_array().or(registrations.as_array()).map(Vec::len), Some(0));
 
     let local = std::net::SocketAddrV4::new(demo.host(), 5060);
     let mut phone = Phone::at(&a, local, std::net::SocketAddrV4::new([127, 0, new, 1].into(), 5060));
-    eventually(LONG, "a phone registers with the password that it had", || {
+    eventually(LONG, "a phone registers with its old password", || {
         let contact = phone.contact();
         let answer = phone.try_register(&contact, 600, Duration::from_millis(500))?;
         (answer.status() == Some(200)).then_some(())

@@ -1,6 +1,6 @@
-//! Nodes die by SIGKILL while registrations and calls keep coming. What was acknowledged is on all nodes afterwards, the
-//! others serve again within two seconds, and the dead come back.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! SIGKILL under a load of registrations and calls. Every acknowledged write ends up on all nodes, the survivors serve
+//! again within two seconds, and killed nodes rejoin.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
@@ -11,28 +11,28 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-/// What the switch said yes to.
+/// The requests that Tandem acknowledged.
 #[derive(Default)]
 struct Acknowledged {
     /// Number and Contact user of each registration.
     registrations: Mutex<BTreeSet<(String, String)>>,
     /// Calls ended with a 200 to BYE, by caller's number.
     calls: Mutex<BTreeMap<String, usize>>,
-    /// How the last failed call of each caller failed, for the reader of a failure.
+    /// Each caller's last failure, for the assertion message.
     failures: Mutex<BTreeMap<String, String>>,
 }
 
 impl Acknowledged {
-    /// How many registrations and calls so far.
+    /// The number of registrations and of calls so far.
     fn counts(&self) -> (usize, usize) {
-        let calls = self.calls.lock().expect("no panic inside").values().sum();
-        (self.registrations.lock().expect("no panic inside").len(), calls)
+        let calls = self.calls.lock().expect("not poisoned").values().sum();
+        (self.registrations.lock().expect("not poisoned").len(), calls)
     }
 }
 
 const CONTACTS_PER_EXTENSION: usize = 8;
 
-/// Registers new contacts at one node, about five a second: the extensions last for three minutes of that.
+/// Registers about five new contacts per second at one node. There are enough extensions for three minutes.
 fn keep_registering(demo: &Demo, node: u8, next: &AtomicUsize, said_yes: &Acknowledged, stop: &AtomicBool) {
     let pool: Vec<&Account> = demo.accounts().iter().filter(|account| account.tenant == "globex").collect();
     let local = std::net::SocketAddrV4::new(demo.host(), 5060);
@@ -44,13 +44,13 @@ fn keep_registering(demo: &Demo, node: u8, next: &AtomicUsize, said_yes: &Acknow
         let contact = format!("<sip:{user}@{local}>");
         let answer = phone.try_register(&contact, 3600, Duration::from_secs(3));
         if answer.is_some_and(|answer| answer.status() == Some(200)) {
-            said_yes.registrations.lock().expect("no panic inside").insert((account.number.clone(), user));
+            said_yes.registrations.lock().expect("not poisoned").insert((account.number.clone(), user));
         }
         std::thread::sleep(Duration::from_millis(200));
     }
 }
 
-/// Calls from one node to a phone at another, one after the other; failures while nodes die are no matter here.
+/// Repeatedly calls from one node to a phone at another. Calls may fail while nodes die.
 fn keep_calling(
     demo: &Demo,
     caller: Account,
@@ -65,30 +65,30 @@ fn keep_calling(
     while !stop.load(Ordering::Relaxed) {
         match a.try_call(&mut b, short) {
             Ok(()) => {
-                *said_yes.calls.lock().expect("no panic inside").entry(caller.number.clone()).or_default() +=
+                *said_yes.calls.lock().expect("not poisoned").entry(caller.number.clone()).or_default() +=
                     1;
             }
             Err(why) => {
                 let why = format!("n{} to n{}: {why}", nodes.0, nodes.1);
-                said_yes.failures.lock().expect("no panic inside").insert(caller.number.clone(), why);
+                said_yes.failures.lock().expect("not poisoned").insert(caller.number.clone(), why);
             }
         }
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
-/// From now: how long until a survivor takes a registration, and until it takes a call.
+/// Measures the time until a survivor accepts a registration, and until it completes a call.
 fn recovery(demo: &Demo, node: u8, accounts: (&Account, &Account), other: u8) -> (Duration, Duration) {
     let began = Instant::now();
     let mut callee = Phone::new(demo, accounts.1, other);
-    eventually(Duration::from_secs(30), "a survivor takes registrations", || {
+    eventually(Duration::from_secs(30), "a survivor accepts registrations", || {
         let contact = callee.contact();
         let answer = callee.try_register(&contact, 600, Duration::from_millis(300))?;
         (answer.status() == Some(200)).then_some(())
     });
     let registered = began.elapsed();
     let mut caller = Phone::new(demo, accounts.0, node);
-    eventually(Duration::from_secs(30), "a survivor takes calls", || {
+    eventually(Duration::from_secs(30), "a survivor accepts calls", || {
         caller.try_call(&mut callee, Duration::from_millis(700)).ok()
     });
     (registered, began.elapsed())
@@ -108,15 +108,15 @@ fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
     println!("n{node} killed: registrations again after {registered:?}, calls after {called:?}");
 
     let (registrations, calls) = said_yes.counts();
-    eventually(Duration::from_secs(15), "registrations keep coming without the node", || {
+    eventually(Duration::from_secs(15), "registrations continue without the node", || {
         (said_yes.counts().0 > registrations + 10).then_some(())
     });
     let deadline = Instant::now() + Duration::from_secs(15);
     while said_yes.counts().1 <= calls + 3 {
-        let failures = said_yes.failures.lock().expect("no panic inside").clone();
+        let failures = said_yes.failures.lock().expect("not poisoned").clone();
         assert!(
             Instant::now() < deadline,
-            "calls keep coming without n{node}; the last that failed: {failures:?}"
+            "calls stopped without n{node}; last failures: {failures:?}"
         );
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -127,7 +127,7 @@ fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
         (nodes.len() == 3 && nodes.iter().all(|one| one["state"] == "up")).then_some(())
     });
     let mut phone = Phone::new(demo, &demo.account(), node);
-    eventually(Duration::from_secs(20), "the node that is back takes registrations", || {
+    eventually(Duration::from_secs(20), "the restarted node accepts registrations", || {
         let contact = phone.contact();
         let answer = phone.try_register(&contact, 600, Duration::from_millis(500))?;
         (answer.status() == Some(200)).then_some(())
@@ -160,7 +160,7 @@ fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed()
             let (demo, said_yes, stop) = (&demo, &said_yes, &stop);
             scope.spawn(move || keep_calling(demo, caller, callee, nodes, said_yes, stop));
         }
-        eventually(Duration::from_secs(20), "registrations and calls come", || {
+        eventually(Duration::from_secs(20), "the first registrations and calls succeed", || {
             let (registrations, calls) = said_yes.counts();
             (registrations > 10 && calls > 3).then_some(())
         });
@@ -171,7 +171,7 @@ fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed()
         kill_and_come_back(&demo, follower.unwrap_or(first % 3 + 1), &said_yes);
     });
 
-    let acknowledged = said_yes.registrations.into_inner().expect("no panic inside");
+    let acknowledged = said_yes.registrations.into_inner().expect("not poisoned");
     for node in 1..=3 {
         eventually(
             Duration::from_secs(10),
@@ -189,7 +189,7 @@ fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed()
     let (code, out, error) = demo.cli(1, &["cluster", "hash"]);
     assert_eq!(code, 0, "{out}{error}");
 
-    let calls = said_yes.calls.into_inner().expect("no panic inside");
+    let calls = said_yes.calls.into_inner().expect("not poisoned");
     for (number, count) in calls {
         let account = demo.account_of("acme", &number);
         let callee = pairs
@@ -210,7 +210,7 @@ fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed()
                 answered.len()
             );
             let ids: BTreeSet<String> = cdrs.iter().map(|cdr| cdr["id"].to_string()).collect();
-            assert_eq!(ids.len(), cdrs.len(), "a CDR is there twice");
+            assert_eq!(ids.len(), cdrs.len(), "duplicate CDR");
         }
     }
     let logs = demo.logs();

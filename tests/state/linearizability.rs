@@ -1,6 +1,6 @@
-//! Who owns a number, and whether a phone is registered, is linearizable, whatever node is asked and whichever dies meanwhile:
-//! the histories of clients of real nodes are judged by the oracle of `chaos`.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! Number ownership and registrations are linearizable, whichever node is queried and whichever dies meanwhile. The
+//! checker from `chaos` verifies the histories of clients of real nodes.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -14,16 +14,16 @@ use tandem_chaos::oracle::{
     Binding, BindingOp, BindingSaid, Model, Number, NumberOp, NumberSaid, Operation, Verdict, check,
 };
 
-/// What was done to each key.
+/// The operations on each key.
 type Histories<O, S> = Mutex<BTreeMap<String, Vec<Operation<O, S>>>>;
 
 const CLIENTS: u64 = 5;
 const NUMBERS: u64 = 6;
 const EXTENSIONS: u64 = 4;
-/// Phones of one extension, with one contact and a Call-ID each.
+/// Phones per extension. They share one contact, and each has its own Call-ID.
 const PHONES: u64 = 2;
 
-/// A small generator; the same numbers in each run.
+/// A small deterministic random number generator.
 struct Choices(u64);
 
 impl Choices {
@@ -33,7 +33,7 @@ impl Choices {
     }
 }
 
-/// What a client asks for, and the request that does it.
+/// Picks a random operation. Returns its key, the operation, and the HTTP method, path and body.
 fn chosen(choices: &mut Choices) -> (String, NumberOp, &'static str, String, String) {
     let number = format!("+44207000000{}", choices.below(NUMBERS));
     let tenant = ["acme", "globex"][usize::from(choices.below(2) == 1)].to_owned();
@@ -49,7 +49,8 @@ fn chosen(choices: &mut Choices) -> (String, NumberOp, &'static str, String, Str
     }
 }
 
-/// What an answer says of what was done: something, nothing (then the operation is no part of the history), or that this is open.
+/// The outcome of an operation according to its HTTP response: a known result, no effect (left out of the history), or
+/// unknown.
 enum Heard {
     Said(NumberSaid),
     Nothing,
@@ -67,7 +68,7 @@ fn heard(op: &NumberOp, answer: &std::io::Result<(u16, String)>) -> Heard {
         (NumberOp::Read(_), _) => Heard::Nothing,
         (_, Ok((200 | 204, _))) => Heard::Said(NumberSaid::Done),
         (NumberOp::Take(_), Ok((409, _))) => Heard::Said(NumberSaid::Refused),
-        // By this node's own view, which may be a little old; nothing was put to the log.
+        // Answered from the node's own view, which may be stale. Nothing was proposed to Raft.
         (NumberOp::Free(_), Ok((404, _))) => Heard::Nothing,
         _ => Heard::Open,
     }
@@ -96,7 +97,7 @@ fn client(
             }
         };
         let operation = Operation { called, answered, op };
-        histories.lock().expect("no panic inside").entry(number).or_default().push(operation);
+        histories.lock().expect("not poisoned").entry(number).or_default().push(operation);
         std::thread::sleep(Duration::from_millis(15));
     }
 }
@@ -109,7 +110,7 @@ fn pause(seconds: u64) {
     std::thread::sleep(Duration::from_secs(seconds));
 }
 
-/// A leader is killed, another one stopped and let go on, a follower killed; each is back before the next.
+/// Kills the leader, pauses the next leader, then kills a follower. Each node is back before the next fault.
 fn trouble(demo: &Demo) {
     pause(2);
     let first = leader(demo);
@@ -130,24 +131,24 @@ fn trouble(demo: &Demo) {
 }
 
 fn asked<O, S>(histories: &Histories<O, S>) -> usize {
-    histories.lock().expect("no panic inside").values().map(Vec::len).sum()
+    histories.lock().expect("not poisoned").values().map(Vec::len).sum()
 }
 
-/// Every history is linearizable, and there is enough to judge.
+/// Checks that every history is linearizable, and that there are enough operations.
 fn judged<M: Model>(histories: Histories<M::Op, M::Said>, keys: u64)
 where
     M::Op: std::fmt::Debug,
     M::Said: std::fmt::Debug,
 {
-    let histories = histories.into_inner().expect("no panic inside");
+    let histories = histories.into_inner().expect("not poisoned");
     let (mut count, mut open) = (0, 0);
     for (key, history) in &histories {
         count += history.len();
         open += history.iter().filter(|operation| operation.answered.is_none()).count();
         assert_eq!(check::<M>(history), Verdict::Linearizable, "{key}: {history:#?}");
     }
-    println!("{count} operations on {} keys, {open} with an open outcome", histories.len());
-    assert!(count > 500 && histories.len() as u64 == keys, "too few to mean anything: {count}");
+    println!("{count} operations on {} keys, {open} with an unknown outcome", histories.len());
+    assert!(count > 500 && histories.len() as u64 == keys, "too few operations: {count}");
 }
 
 #[test]
@@ -166,7 +167,7 @@ fn who_owns_a_number_is_linearizable_while_nodes_die_and_stop() {
     judged::<Number>(histories, NUMBERS);
 }
 
-/// What the clients of registrations share.
+/// State shared by the registration clients.
 struct Registrations<'a> {
     demo: &'a Demo,
     begun: Instant,
@@ -181,12 +182,12 @@ impl Registrations<'_> {
 
     fn note(&self, account: &Account, called: u64, said: Option<BindingSaid>, op: BindingOp) {
         let operation = Operation { called, answered: said.map(|said| (self.now(), said)), op };
-        let mut histories = self.histories.lock().expect("no panic inside");
+        let mut histories = self.histories.lock().expect("not poisoned");
         histories.entry(account.number.clone()).or_default().push(operation);
     }
 
-    /// A phone that registers a contact and takes it back, now at this node, now at that. Each time the contact has
-    /// another q: a REGISTER that changes nothing is answered by what its node knows, which is no part of this.
+    /// Registers and unregisters a contact at random nodes. The q value changes each time, because a node answers a
+    /// REGISTER that changes nothing from its local view, which need not be linearizable.
     fn phone(&self, which: u64, account: &Account, contact: &str) {
         let number: u64 = account.number.parse().expect("digits");
         let mut choices = Choices(number * PHONES + which);
@@ -203,7 +204,7 @@ impl Registrations<'_> {
             let answer = phone.try_register(&contact, expires, Duration::from_secs(2));
             match answer.and_then(|answer| answer.status()) {
                 Some(200) => self.note(account, called, Some(BindingSaid::Done), op),
-                // The log refused it each time: others were faster.
+                // Every proposal lost a race with other writers and was refused.
                 Some(500) => {}
                 _ if phone.proved.is_some() => self.note(account, called, None, op),
                 _ => {}
@@ -212,7 +213,7 @@ impl Registrations<'_> {
         }
     }
 
-    /// Somebody who looks which extensions are registered.
+    /// Repeatedly reads whether a random extension is registered.
     fn reader(&self, seed: u64, accounts: &[Account]) {
         let mut choices = Choices(seed);
         while !self.stop.load(Ordering::Relaxed) {
@@ -263,8 +264,8 @@ fn is_registered(demo: &Demo, node: u8, account: &Account, how: &str) -> bool {
     items.iter().any(|one| one["number"] == account.number.as_str())
 }
 
-/// A node that has not heard yet of a phone's contact, for it was stopped for a moment, does not say that it is taken back
-/// because it finds none.
+/// A briefly paused node has not applied the registration yet. It must not confirm the unregistration just because it
+/// finds no binding.
 #[test]
 fn a_contact_that_is_taken_back_at_a_node_that_lags_is_gone_once_that_node_says_so() {
     let demo = Demo::start();
@@ -273,12 +274,12 @@ fn a_contact_that_is_taken_back_at_a_node_that_lags_is_gone_once_that_node_says_
     let mut phone = Phone::registered(&demo, &account, 1);
     let contact = phone.contact();
     let mut done = 0;
-    eventually(Duration::from_secs(60), "it is taken back three times", || {
+    eventually(Duration::from_secs(60), "the contact is unregistered three times", || {
         phone.turn_to(demo.sip(1));
         phone
             .try_register(&contact, 0, Duration::from_secs(5))
             .filter(|answer| answer.status() == Some(200))?;
-        eventually(Duration::from_secs(20), "the other node has heard of it", || {
+        eventually(Duration::from_secs(20), "the lagging node applies the unregistration", || {
             (!is_registered(&demo, lagging, &account, "")).then_some(())
         });
         demo.signal(lagging, "-STOP");
@@ -287,11 +288,11 @@ fn a_contact_that_is_taken_back_at_a_node_that_lags_is_gone_once_that_node_says_
         phone.send_register(&contact, 0);
         demo.signal(lagging, "-CONT");
         let mut taken_back = phone.answer_to_register(Duration::from_secs(5));
-        // Another node's nonce is worth something there once it knows the phone.
+        // The node accepts another node's nonce only once it knows the phone.
         if taken_back.as_ref().is_some_and(|answer| answer.status() == Some(401)) {
             taken_back = phone.try_register(&contact, 0, Duration::from_secs(5));
         }
-        // Its lease may have run out meanwhile; then it says so.
+        // The node's lease may have expired meanwhile. It then answers with an error.
         if let (Some(200), Some(200)) = (answer?.status(), taken_back?.status()) {
             assert!(!is_registered(&demo, 1, &account, "?consistent=true"), "{}", Phone::history());
             done += 1;

@@ -1,6 +1,6 @@
-//! What was acknowledged is kept and is one truth, whatever becomes of processes and disks.
+//! Durability and consistency: acknowledged writes survive process and disk failures, and all nodes agree on them.
 //!
-//! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
+//! The tests of one file share a cluster. `tests/run e2e NAME` runs one file in its own process.
 
 mod avalanche;
 mod backup;

@@ -1,4 +1,5 @@
-//! Backups and data directories that released binaries made. `tests/released/make_fixture.py` makes the fixtures.
+//! Compatibility with backups and data directories of released binaries. `tests/released/make_fixture.py` generates the
+//! fixtures.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::collections::BTreeMap;
@@ -87,7 +88,7 @@ impl Fixture {
         demo
     }
 
-    /// The node answers everything that the released binary answered.
+    /// Checks that the node returns all the data that the released binary returned.
     fn assert_whole(&self, demo: &Demo) {
         for (path, old) in self.expected["lists"].as_object().expect("lists") {
             assert_has_all(path, &demo.items(1, &format!("{path}?limit=200")), old);

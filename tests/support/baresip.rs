@@ -1,5 +1,5 @@
-//! baresip as the phone, with real sound: it plays a tone from a file and records what it hears. Headless: no stdio
-//! module, controlled over TCP by JSON in netstrings.
+//! baresip as a softphone with real audio: it plays a tone from a file and records what it receives. It runs headless,
+//! controlled over TCP by JSON in netstrings.
 
 use super::demo::Account;
 use super::{SOON, eventually, scratch, tone};
@@ -18,12 +18,12 @@ pub struct Baresip {
 }
 
 impl Baresip {
-    /// A phone at `host` that registers at `server`, answers by itself and says the tone.
+    /// Starts a phone at `host` that registers at `server` over UDP, answers automatically and plays the tone.
     pub fn start(account: &Account, host: Ipv4Addr, server: SocketAddrV4, hertz: f64) -> Baresip {
         Baresip::start_over("udp", account, host, server, hertz)
     }
 
-    /// The same with this codec alone, as baresip names it.
+    /// Like `start`, with only this codec, in baresip's notation.
     pub fn start_speaking(
         codec: &str,
         account: &Account,
@@ -34,7 +34,7 @@ impl Baresip {
         Baresip::start_with((SocketAddr::from((host, SIP_PORT)), "udp", codec), account, server.into(), hertz)
     }
 
-    /// The same over this transport.
+    /// Like `start`, over this transport.
     pub fn start_over(
         transport: &str,
         account: &Account,
@@ -45,7 +45,7 @@ impl Baresip {
         Baresip::start_at(SocketAddr::from((host, SIP_PORT)), transport, account, server.into(), hertz)
     }
 
-    /// The same at a socket of its own. Phones of one host are ten ports apart.
+    /// Like `start_over`, on the socket address `at`. Phones on one host must be ten ports apart.
     pub fn start_at(
         at: SocketAddr,
         transport: &str,
@@ -56,8 +56,8 @@ impl Baresip {
         Baresip::start_with((at, transport, "PCMU/8000/1"), account, server, hertz)
     }
 
-    /// Somebody outside who has this number and this codec. With the certificate and key of a file he listens for TLS, one port above
-    /// `at`, and wants SRTP.
+    /// Starts an unregistered PSTN party with this number and codec. Given a file with a certificate and key, it
+    /// listens for TLS one port above `at` and requires SRTP.
     pub fn start_outside(
         at: SocketAddr,
         (number, codec): (&str, &str),
@@ -85,7 +85,7 @@ impl Baresip {
         server: SocketAddr,
         hertz: f64,
     ) -> Baresip {
-        // Its source has to be as its codec wants it.
+        // The source file must match the codec's sample rate and channel count.
         let first = codec.split(',').next().unwrap_or(codec);
         let mut form = first.split('/').skip(1).map(|part| part.parse().expect("a number"));
         let form = (
@@ -102,7 +102,7 @@ impl Baresip {
         Baresip::run(at, form, &line, "", hertz)
     }
 
-    /// With this line of `accounts`, and more of `config`.
+    /// Starts baresip with `line` as its `accounts` file, and `more` appended to its `config`.
     fn run(at: SocketAddr, form: (u32, u16), line: &str, more: &str, hertz: f64) -> Baresip {
         let dir = scratch(&format!("baresip-{}", at.to_string().replace(['.', ':', '[', ']'], "-")));
         tone::write_as(&dir.join("tone.wav"), hertz, 60, form);
@@ -129,7 +129,7 @@ impl Baresip {
         TcpStream::connect_timeout(&self.control, Duration::from_millis(200)).ok()
     }
 
-    /// Gives a command; its reply is in the log as well.
+    /// Sends a control command. The reply is discarded, but appears in the log.
     pub fn command(&self, command: &str, parameters: &str) {
         let mut stream = self.connect().expect("baresip's control port");
         let json = serde_json::json!({ "command": command, "params": parameters, "token": "t" }).to_string();
@@ -154,7 +154,7 @@ impl Baresip {
         self.command("hangup", "");
     }
 
-    /// What this phone heard, so far.
+    /// The audio received so far.
     pub fn heard(&self) -> Option<tone::Recording> {
         let files = std::fs::read_dir(&self.dir).ok()?.flatten().map(|entry| entry.path());
         let mut heard: Vec<PathBuf> =

@@ -1,4 +1,5 @@
-//! Chromium with the console in it: its microphone hears a tone, and what it hears is measured. `console/tests/driver.mjs` drives it.
+//! Chromium running the console, for WebRTC tests: a tone feeds its microphone, and the received audio is measured.
+//! `console/tests/driver.mjs` drives it.
 
 use super::demo::{Account, Demo};
 use super::{eventually, scratch, tone};
@@ -15,7 +16,7 @@ pub struct Browser {
 }
 
 impl Browser {
-    /// With an empty page; `name` tells it from others.
+    /// Starts the browser with an empty page. `name` must be unique among the running browsers.
     pub fn start(name: &str, hertz: f64) -> Browser {
         let dir = scratch(&format!("browser-{name}"));
         let sound = dir.join("tone.wav");
@@ -34,7 +35,7 @@ impl Browser {
         Browser { child, said }
     }
 
-    /// Logs in by a link for this extension's user.
+    /// Logs in as this extension's user with a one-time link.
     pub fn log_in(&mut self, demo: &Demo, node: u8, account: &Account) {
         self.log_in_as(
             demo,
@@ -43,7 +44,7 @@ impl Browser {
         );
     }
 
-    /// The same by a link for whom this says.
+    /// Logs in with a link for the token that this `POST /v1/tokens` body creates.
     pub fn log_in_as(&mut self, demo: &Demo, node: u8, whom: &Value) {
         let (code, text) = demo.ask(node, "POST", "/v1/tokens", &whom.to_string()).expect("the node answers");
         assert_eq!(code, 201, "{text}");
@@ -65,7 +66,7 @@ impl Browser {
         self.order(&json!({"do": "sees", "text": text}));
     }
 
-    /// Waits until this tone is the loudest that it hears.
+    /// Waits until this tone is the loudest in the received audio.
     pub fn hears(&mut self, hertz: f64) {
         eventually(Duration::from_secs(20), &format!("{hertz} Hz in the browser"), || {
             let loudest = self.order(&json!({"do": "tone"})).as_f64()?;
@@ -73,7 +74,7 @@ impl Browser {
         });
     }
 
-    /// An order without words.
+    /// Sends a driver command that has no arguments.
     pub fn does(&mut self, order: &str) {
         self.order(&json!({"do": order}));
     }
@@ -82,7 +83,7 @@ impl Browser {
         let input = self.child.stdin.as_mut().expect("its input");
         writeln!(input, "{order}").expect("the browser runs");
         let mut line = String::new();
-        self.said.lock().expect("no panic inside").read_line(&mut line).expect("an answer");
+        self.said.lock().expect("not poisoned").read_line(&mut line).expect("an answer");
         let answer: Value =
             serde_json::from_str(&line).unwrap_or_else(|_| panic!("the browser ended at {order}"));
         assert!(answer["error"].is_null(), "{order}: {}", answer["error"].as_str().unwrap_or_default());
@@ -92,7 +93,7 @@ impl Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // It closes itself when its input ends.
+        // The driver exits when its stdin closes.
         drop(self.child.stdin.take());
         let _ = self.child.wait();
     }

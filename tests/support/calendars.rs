@@ -1,4 +1,4 @@
-//! A real server of calendars, Debian's Radicale, with one of Ann's.
+//! A real CalDAV server, Debian's Radicale, with one calendar for the user `ann`.
 
 use std::net::{Ipv4Addr, SocketAddrV4, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
@@ -40,12 +40,12 @@ impl Radicale {
         Radicale { at, meetings, _process: process }
     }
 
-    /// Ann's calendar.
+    /// The calendar's URL.
     pub fn url(&self) -> String {
         format!("http://{}/ann/meetings/", self.at)
     }
 
-    /// She has a meeting every day since last week, which began so long ago today and lasts so long.
+    /// Adds a daily meeting that has recurred for a week. Today's began `ago_s` seconds ago.
     pub fn meets_daily(&self, ago_s: u64, minutes: u64) {
         let before = format!("{} seconds ago", 7 * 24 * 3_600 + ago_s);
         let date =

@@ -1,11 +1,11 @@
-//! One carrier that takes all calls and brings some, played by a phone.
+//! A test phone that acts as a carrier for inbound and outbound PSTN calls.
 
 use super::demo::Demo;
 use super::phone::{Call, Phone};
 use serde_json::{Value, json};
 use std::net::SocketAddrV4;
 
-/// Applies this configuration, with the carrier's trunk.
+/// Adds the carrier's trunk to this configuration and applies it.
 pub fn carrier(demo: &Demo, mut config: Value) -> Phone {
     let at = SocketAddrV4::new(demo.host(), 5060);
     config["trunks"] =
@@ -15,12 +15,12 @@ pub fn carrier(demo: &Demo, mut config: Value) -> Phone {
     Phone::at(&demo.account(), at, demo.sip(1))
 }
 
-/// A rate deck in dollars with one price.
+/// A rate deck in USD with one rate.
 pub fn deck(name: &str, prefix: &str, per_minute: &str, increments: &str) -> Value {
     json!({"name": name, "currency": "USD", "rates": [{"prefix": prefix, "per_minute": per_minute, "increments": increments}]})
 }
 
-/// The next call that rings there is answered.
+/// Waits for the next call and answers it with 180 and 200.
 pub fn answered(callee: &mut Phone) -> Call {
     let mut call = callee.rings();
     callee.answer(&mut call, 200, "OK");

@@ -17,10 +17,10 @@ use std::time::{Duration, Instant};
 pub use process::{Guarded, Settings, clock_off, other_binary, release_of_rules, tandem};
 use process::{parent, stands_still, started};
 
-/// Extensions per tenant of the tests' own apply file, from 101.
+/// Extensions per tenant in the tests' apply file, numbered from 101.
 const EXTENSIONS: usize = 120;
 
-/// One extension and how its phone authenticates.
+/// An extension and its SIP credentials.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Account {
     pub tenant: String,
@@ -29,13 +29,13 @@ pub struct Account {
     pub password: String,
 }
 
-/// What an event stream has told.
+/// The events received so far from a node's event stream.
 #[derive(Clone, Default)]
 pub struct Events(Arc<Mutex<Vec<Value>>>);
 
 impl Events {
     pub fn told(&self) -> Vec<Value> {
-        self.0.lock().expect("no panic inside").clone()
+        self.0.lock().expect("not poisoned").clone()
     }
 }
 
@@ -69,12 +69,12 @@ fn apply_file() -> String {
 }
 
 impl Demo {
-    /// Starts a cluster on a free subnet, with two tenants of equal numbers, and waits until it says that it is ready.
+    /// Starts a cluster on a free subnet and waits until it is ready. Its two tenants have the same extension numbers.
     pub fn start() -> Demo {
         Demo::start_with(&apply_file())
     }
 
-    /// The same with other content.
+    /// Like [`Demo::start`], with this apply file.
     pub fn start_with(apply_file: &str) -> Demo {
         let net = subnet();
         let dir = scratch(&format!("demo-{net}"));
@@ -101,7 +101,8 @@ impl Demo {
         assert_eq!(status, 200, "{body}");
     }
 
-    /// Waits until each running node has applied what is committed now. A node without a quorum is left out.
+    /// Waits until each running node has applied everything committed so far. Skips nodes that are paused or have no
+    /// quorum.
     pub fn await_applied(&self) {
         let is_frozen = |node: u8| {
             let pid =
@@ -114,31 +115,31 @@ impl Demo {
         }
     }
 
-    /// As [`Demo::start`], in a directory that the test has prepared.
+    /// Like [`Demo::start`], in a directory that the test has prepared.
     pub fn start_in(net: u8, dir: PathBuf) -> Demo {
         std::fs::write(dir.join("apply.yaml"), apply_file()).expect("the apply file");
         Demo::start_again(net, dir)
     }
 
-    /// As [`Demo::start`], with all nodes so set.
+    /// Like [`Demo::start`], with these environment settings on all nodes.
     pub fn start_anew_as(net: u8, settings: &Settings) -> Demo {
         let dir = scratch(&format!("demo-{net}"));
         std::fs::write(dir.join("apply.yaml"), apply_file()).expect("the apply file");
         Demo::start_as(net, dir, settings)
     }
 
-    /// Starts a stopped cluster on its directory.
+    /// Restarts a stopped cluster from its directory.
     pub fn start_again(net: u8, dir: PathBuf) -> Demo {
         Demo::start_as(net, dir, &Settings::new())
     }
 
-    /// As everybody sees it: with its own tenants, and its people.
+    /// Starts `tandem demo` as users do, with its built-in tenants and users.
     pub fn with_people() -> Demo {
         let net = subnet();
         Demo::start_as(net, scratch(&format!("demo-{net}")), &Settings::new())
     }
 
-    /// As [`Demo::start_again`], with all nodes so set.
+    /// Like [`Demo::start_again`], with these environment settings on all nodes.
     pub fn start_as(net: u8, dir: PathBuf, settings: &Settings) -> Demo {
         let (text, file) =
             (dir.to_string_lossy().into_owned(), dir.join("apply.yaml").to_string_lossy().into_owned());
@@ -194,7 +195,6 @@ impl Demo {
         demo
     }
 
-    /// Every account of the cluster.
     pub fn accounts(&self) -> &[Account] {
         &self.accounts
     }
@@ -209,35 +209,34 @@ impl Demo {
         self.account_of("acme", &number.to_string())
     }
 
-    /// One extension.
     pub fn account_of(&self, tenant: &str, number: &str) -> Account {
         let found = self.accounts.iter().find(|account| account.tenant == tenant && account.number == number);
         found.unwrap_or_else(|| panic!("no extension {number} of {tenant}")).clone()
     }
 
-    /// An extension number that two tenants have and no other test uses.
+    /// The same unused extension number in both tenants.
     pub fn twins(&self) -> (Account, Account) {
         let first = self.account();
         let second = self.account_of("globex", &first.number);
         (first, second)
     }
 
-    /// An address for a phone or program of its own.
+    /// A fresh loopback address for a phone or another program.
     pub fn host(&self) -> Ipv4Addr {
         Ipv4Addr::new(127, 0, self.net, self.hosts.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// Where node 1, 2 or 3 speaks SIP.
+    /// The node's SIP address.
     pub fn sip(&self, node: u8) -> SocketAddrV4 {
         SocketAddrV4::new(Ipv4Addr::new(127, 0, self.net, node), 5060)
     }
 
-    /// GET from a node's HTTP API: status and body.
+    /// Sends a GET to a node's HTTP API. Returns the status and body.
     pub fn get(&self, node: u8, path: &str) -> std::io::Result<(u16, String)> {
         self.ask(node, "GET", path, "")
     }
 
-    /// Asks a node's API, with a body in JSON unless it is empty: status and body.
+    /// Sends a request to a node's HTTP API. `body` is JSON or empty. Returns the status and body.
     pub fn ask(&self, node: u8, method: &str, path: &str, body: &str) -> std::io::Result<(u16, String)> {
         let answer = self.exchange(node, method, path, body)?;
         let text = String::from_utf8_lossy(&answer);
@@ -247,15 +246,15 @@ impl Demo {
         Ok((status, if chunked { unchunk(body) } else { body.to_owned() }))
     }
 
-    /// The bytes of a file that the API has.
+    /// Downloads a file from the API.
     pub fn bytes(&self, node: u8, path: &str) -> Vec<u8> {
         let answer = self.exchange(node, "GET", path, "").expect("the node answers");
         assert!(answer.starts_with(b"HTTP/1.1 200"), "{}", String::from_utf8_lossy(&answer));
-        let end = answer.windows(4).position(|four| four == b"\r\n\r\n").expect("the end of the head");
+        let end = answer.windows(4).position(|four| four == b"\r\n\r\n").expect("the end of the headers");
         answer[end + 4..].to_vec()
     }
 
-    /// One request; its whole answer.
+    /// Sends one request and returns the raw response.
     fn exchange(&self, node: u8, method: &str, path: &str, body: &str) -> std::io::Result<Vec<u8>> {
         let address = SocketAddrV4::new(Ipv4Addr::new(127, 0, self.net, node), 8080);
         let mut stream = TcpStream::connect_timeout(&address.into(), Duration::from_millis(500))?;
@@ -274,12 +273,12 @@ impl Demo {
         Ok(answer)
     }
 
-    /// Listens to the operator's event stream of a node from now on.
+    /// Subscribes to new events on a node's operator event stream.
     pub fn events(&self, node: u8) -> Events {
         self.stream(node, "/v1/events")
     }
 
-    /// The same from the first event in the archive.
+    /// Like [`Demo::events`], from the first event in the archive.
     pub fn all_events(&self, node: u8) -> Events {
         self.stream(node, "/v1/events?last_event_id=0.0")
     }
@@ -295,13 +294,13 @@ impl Demo {
         std::thread::spawn(move || {
             for line in BufReader::new(stream).lines().map_while(Result::ok) {
                 let data = line.strip_prefix("data:").and_then(|data| serde_json::from_str(data.trim()).ok());
-                heard.0.lock().expect("no panic inside").extend(data);
+                heard.0.lock().expect("not poisoned").extend(data);
             }
         });
         told
     }
 
-    /// The items of all pages of a list of the API, from one node.
+    /// Fetches the items of all pages of an API list from one node.
     pub fn items(&self, node: u8, path: &str) -> Vec<Value> {
         let (mut items, mut page) = (Vec::new(), path.to_owned());
         loop {
@@ -315,12 +314,12 @@ impl Demo {
         }
     }
 
-    /// Runs the command line against a node: exit code, standard output, standard error.
+    /// Runs the CLI against a node. Returns the exit code, stdout and stderr.
     pub fn cli(&self, node: u8, arguments: &[&str]) -> (i32, String, String) {
         self.cli_with(&[format!("TANDEM_API=http://127.0.{}.{node}:8080", self.net)], arguments)
     }
 
-    /// The same with this in its environment.
+    /// Runs the CLI with these environment settings.
     pub fn cli_with(&self, settings: &[String], arguments: &[&str]) -> (i32, String, String) {
         let output = Command::new(tandem())
             .args(arguments)
@@ -332,7 +331,7 @@ impl Demo {
         (output.status.code().unwrap_or(-1), text(&output.stdout), text(&output.stderr))
     }
 
-    /// What the command line shows on a terminal, with its colours.
+    /// Runs the CLI on a pseudo-terminal, and returns its output including colours.
     pub fn on_terminal(&self, node: u8, arguments: &[&str]) -> String {
         let words = format!("{} {}", tandem().display(), arguments.join(" "));
         let output = Command::new("script")
@@ -346,7 +345,7 @@ impl Demo {
         String::from_utf8_lossy(&output.stdout).replace("\r\n", "\n")
     }
 
-    /// The same, which must succeed and print JSON; a list comes without its envelope.
+    /// Runs the CLI with `-o json`, which must succeed. A list is returned without its envelope.
     #[track_caller]
     pub fn json(&self, node: u8, arguments: &[&str]) -> Value {
         let arguments: Vec<&str> = arguments.iter().copied().chain(["-o", "json"]).collect();
@@ -357,7 +356,8 @@ impl Demo {
         value.get("items").cloned().unwrap_or(value)
     }
 
-    /// `tandem cluster status --watch`, which asks these nodes until it is dropped; what it printed is in the file.
+    /// Runs `tandem cluster status --watch` against these nodes until the process is dropped. The returned file
+    /// receives its output.
     pub fn watching(&self, nodes: &[u8]) -> (Guarded, PathBuf) {
         let urls: Vec<String> =
             nodes.iter().map(|node| format!("http://127.0.{}.{node}:8080", self.net)).collect();
@@ -377,13 +377,13 @@ impl Demo {
         });
     }
 
-    /// The CDRs of a tenant that name these two numbers, from one node.
+    /// The CDRs of calls from `from` to `to`, according to one node.
     pub fn cdrs(&self, node: u8, from: &Account, to: &str) -> Vec<Value> {
         let all = self.items(node, &format!("/v1/tenants/{}/cdrs", from.tenant));
         all.into_iter().filter(|cdr| cdr["from"] == from.number.as_str() && cdr["to"] == to).collect()
     }
 
-    /// Waits for the one CDR of a call; a second one is a failure.
+    /// Waits for a call's CDR, and fails if there is more than one.
     #[track_caller]
     pub fn cdr(&self, from: &Account, to: &str) -> Value {
         let found = eventually(SOON, &format!("a CDR from {} to {to}", from.number), || {
@@ -405,19 +405,19 @@ impl Demo {
         });
     }
 
-    /// What `cluster status` says, if this node answers.
+    /// The cluster status, if this node answers.
     pub fn status(&self, node: u8) -> Option<Value> {
         let (200, body) = self.get(node, "/v1/cluster").ok()? else { return None };
         serde_json::from_str(&body).ok()
     }
 
-    /// The number of the leader, by the word of this node.
+    /// The leader's number, according to this node.
     pub fn leader(&self, node: u8) -> Option<u8> {
         let status = self.status(node)?;
         status["leader"].as_str()?.strip_prefix('n')?.parse().ok()
     }
 
-    /// The process that speaks SIP at this node.
+    /// The PID of the node's worker process.
     pub fn pid(&self, node: u8) -> u32 {
         let path = self.dir.join(format!("n{node}/tandem.pid"));
         let text =
@@ -425,14 +425,14 @@ impl Demo {
         text.trim().parse().expect("a pid")
     }
 
-    /// Ends a node's process with SIGKILL.
+    /// Kills a node's worker with SIGKILL.
     pub fn kill(&self, node: u8) {
         let pid = self.pid(node).to_string();
         let status = Command::new("kill").args(["-9", &pid]).status().expect("kill");
         assert!(status.success(), "kill -9 {pid}");
     }
 
-    /// Ends the guards of these nodes at once, and with them their workers: nobody is left to say so.
+    /// Kills the watchdogs of these nodes at once. Their workers die with them, so no death notice is sent.
     pub fn kill_guards(&self, nodes: &[u8]) {
         let workers: Vec<u32> = nodes.iter().map(|node| self.pid(*node)).collect();
         let guards = workers.iter().map(|worker| parent(*worker).to_string());
@@ -441,7 +441,7 @@ impl Demo {
         workers.into_iter().for_each(|worker| self.await_end(worker));
     }
 
-    /// Waits until a process has ended, whether somebody has asked after it or not.
+    /// Waits until a process has exited, even if it is still a zombie.
     #[track_caller]
     pub fn await_end(&self, pid: u32) {
         eventually(SOON * 3, "the process has ended", || {
@@ -451,12 +451,12 @@ impl Demo {
         });
     }
 
-    /// Starts a killed node by hand, as an operator would.
+    /// Starts a killed node manually, as an operator would.
     pub fn restart(&self, node: u8) {
         self.restart_as(node, &Settings::new());
     }
 
-    /// The same, so set.
+    /// Like [`Demo::restart`], with these environment settings.
     pub fn restart_as(&self, node: u8, settings: &Settings) {
         let config = self.dir.join(format!("n{node}/tandem.toml")).to_string_lossy().into_owned();
         let log = self.dir.join(format!("n{node}/by-hand.log"));
@@ -464,12 +464,12 @@ impl Demo {
         let out = log.try_clone().expect("a log");
         let arguments = ["node", "run", "--config", &config];
         let started = started(&arguments, settings, out.into(), log.into());
-        self.restarted.lock().expect("no panic inside").push(started);
+        self.restarted.lock().expect("not poisoned").push(started);
     }
 
-    /// What the doctor finds at a node, as level and text, by the word of another.
+    /// The level and text of one doctor check of `node`, queried through the node `via`.
     pub fn finding(&self, asked: u8, node: u8, check: &str) -> Option<(String, String)> {
-        // It fails when something is amiss, and prints what it found all the same.
+        // doctor exits with an error if a check fails, but still prints its findings.
         let (_, out, _) = self.cli(asked, &["doctor", "-o", "json"]);
         let checkups: Value = serde_json::from_str(&out).ok()?;
         let name = format!("n{node}");
@@ -478,7 +478,7 @@ impl Demo {
         Some((finding["level"].as_str()?.to_owned(), finding["what"].as_str()?.to_owned()))
     }
 
-    /// The config of a machine like n3, in a folder of its own.
+    /// Writes the config for another node, copied from n3's, into its own directory.
     pub fn config_of(&self, node: u8) -> PathBuf {
         let folder = self.dir.join(format!("n{node}"));
         std::fs::create_dir_all(&folder).expect("a folder");
@@ -491,8 +491,7 @@ impl Demo {
         path
     }
 
-    /// Prepares a machine like n3 with an empty data directory by `cluster invite` at node `via` and `cluster join`;
-    /// started by [`Demo::restart`].
+    /// Prepares a new node with `cluster invite` at the node `via` and `cluster join`. Start it with [`Demo::restart`].
     pub fn join_machine(&self, node: u8, via: u8) {
         let path = self.config_of(node);
         let (code, token, error) = self.cli(via, &["cluster", "invite"]);
@@ -502,7 +501,7 @@ impl Demo {
         assert_eq!(code, 0, "{error}");
     }
 
-    /// A sample on the metrics page of a node; `None` where it is not there.
+    /// A sample from the node's `/metrics`, or `None` if it is absent.
     pub fn metric(&self, node: u8, name: &str) -> Option<f64> {
         let (200, page) = self.get(node, "/metrics").ok()? else { return None };
         page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.trim().parse().ok())
@@ -514,12 +513,12 @@ impl Demo {
         let status = Command::new("kill").args([name, &pid]).status().expect("kill");
         assert!(status.success(), "kill {name} {pid}");
         if name == "-STOP" {
-            // On a busy machine its threads go on until one of them has taken the signal.
-            eventually(SOON, "the process stands still", || stands_still(&pid).then_some(()));
+            // On a busy machine, the threads keep running until one of them handles the signal.
+            eventually(SOON, "the process is stopped", || stands_still(&pid).then_some(()));
         }
     }
 
-    /// The names of those that vote, by the word of a node.
+    /// The names of the Raft voters, according to the node `via`.
     pub fn voters(&self, asked: u8) -> Vec<String> {
         let status = self.status(asked).unwrap_or_default();
         let votes = |node: &&Value| matches!(node["raft"].as_str(), Some("leader" | "follower"));
@@ -527,29 +526,29 @@ impl Demo {
         nodes.iter().filter(votes).filter_map(|node| Some(node["name"].as_str()?.to_owned())).collect()
     }
 
-    /// What `cluster status` says of a node, by the word of another.
+    /// The cluster status entry of `node`, according to the node `via`.
     pub fn member(&self, asked: u8, node: u8) -> Option<Value> {
         let status = self.status(asked)?;
         let name = format!("n{node}");
         status["nodes"].as_array()?.iter().find(|one| one["name"] == name.as_str()).cloned()
     }
 
-    /// Gives the fault switch of a node's test build an order.
+    /// Sends a fault injection command to a node's test build, and returns the reply.
     #[cfg(feature = "faults")]
     pub fn fault(&self, node: u8, order: &str) -> String {
         use std::io::{BufRead, BufReader, Write};
         let socket = self.dir.join(format!("n{node}/data/faults.sock"));
-        let mut stream = eventually(SOON, "a test build's fault switch", || {
+        let mut stream = eventually(SOON, "the test build's fault injection socket", || {
             std::os::unix::net::UnixStream::connect(&socket).ok()
         });
-        writeln!(stream, "{order}").expect("an order");
+        writeln!(stream, "{order}").expect("the command is sent");
         let mut answer = String::new();
         BufReader::new(stream).read_line(&mut answer).expect("an answer");
         answer.trim().to_owned()
     }
 
-    /// Sets the wall clocks of these nodes' test builds ahead of what they were started with; cluster time follows a quorum's. So a test
-    /// decides when an hour has come, however slow the machine is.
+    /// Sets the wall clocks of these test builds ahead of their initial setting. Cluster time follows a quorum's
+    /// clocks, so the test controls when a point in time is reached, however slow the machine is.
     #[cfg(feature = "faults")]
     pub fn set_clocks_ahead(&self, nodes: &[u8], by: Duration) {
         for node in nodes {
@@ -557,13 +556,13 @@ impl Demo {
         }
     }
 
-    /// Cuts the power of a node's test build: its process ends, and what was never synced is gone.
+    /// Simulates a power cut in a node's test build: the process exits and unsynced data is lost.
     #[cfg(feature = "faults")]
     pub fn power_cut(&self, node: u8) {
         use std::io::{Read, Write};
         let socket = self.dir.join(format!("n{node}/data/faults.sock"));
-        let mut stream = std::os::unix::net::UnixStream::connect(socket).expect("the fault switch");
-        writeln!(stream, "power").expect("an order");
+        let mut stream = std::os::unix::net::UnixStream::connect(socket).expect("the fault injection socket");
+        writeln!(stream, "power").expect("the command is sent");
         let _ = stream.read(&mut [0; 16]);
     }
 
@@ -576,13 +575,13 @@ impl Demo {
             .collect()
     }
 
-    /// Stops the cluster as Ctrl-C does and waits for the end.
+    /// Stops the cluster as Ctrl-C does, and waits for it to exit.
     pub fn stop(&self) {
-        self.process.lock().expect("no panic inside").stop();
+        self.process.lock().expect("not poisoned").stop();
     }
 }
 
-/// Reads what the demo prints, to the line that begins with `ready`, then keeps the pipe empty.
+/// Reads the demo's output up to the line that starts with `ready`, then keeps draining the pipe.
 fn await_ready(child: &mut Child, dir: &Path) {
     let out = child.stdout.take().expect("a pipe");
     let (line, lines) = std::sync::mpsc::channel();
@@ -599,7 +598,7 @@ fn await_ready(child: &mut Child, dir: &Path) {
             Ok(text) if text.starts_with("ready") => return,
             Ok(text) => said.push(text),
             Err(error) => panic!(
-                "the demo in {} never became ready ({error}); it said:\n{}",
+                "the demo in {} never became ready ({error}); its output:\n{}",
                 dir.display(),
                 said.join("\n")
             ),

@@ -1,11 +1,11 @@
-//! A callflow for tests: who calls 600 hears a menu.
+//! An IVR call flow for tests: callers of 600 hear a menu.
 
 use super::baresip::Baresip;
 use super::demo::Demo;
 use super::tone::Recording;
 use std::time::{Duration, Instant};
 
-/// 1 rings this extension, 2 leaves a message for it; who presses nothing hears goodbye.
+/// Applies the menu: DTMF 1 rings the extension, 2 goes to its voicemail, and a timeout plays a goodbye prompt.
 pub fn serve(demo: &Demo, desk: &str) {
     let body = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "reception"}}], "flows": [
         {"name": "reception", "start": "greet", "steps": {
@@ -19,8 +19,10 @@ pub fn serve(demo: &Demo, desk: &str) {
     assert_eq!(code, 200, "{text}");
 }
 
-/// Presses this key of the menu until its last three seconds of sound are what it leads to. Packets of baresip come from 127.0.0.1, which it did not describe: that is let in
-/// after three seconds, and on a busy machine nobody knows when those are over.
+/// Sends the DTMF key until the last three seconds of received audio satisfy the predicate.
+///
+/// baresip sends RTP from 127.0.0.1, which is not in its SDP. Tandem accepts that source only after three seconds, and
+/// on a busy machine the test cannot tell when they are over.
 pub fn press(phone: &Baresip, key: &str, is_there: impl Fn(&Recording) -> bool) {
     for _ in 0..5 {
         phone.command("sndcode", key);
@@ -32,7 +34,7 @@ pub fn press(phone: &Baresip, key: &str, is_there: impl Fn(&Recording) -> bool) 
             std::thread::sleep(Duration::from_millis(100));
         }
     }
-    panic!("{key} leads nowhere: {}", phone.log());
+    panic!("DTMF {key} had no effect: {}", phone.log());
 }
 
 fn last_seconds(heard: &Recording, seconds: usize) -> Recording {

@@ -1,5 +1,5 @@
-//! The wire between one phone and the switch, in a thread: it loses and doubles datagrams, by count and not by chance, and
-//! changes none.
+//! A lossy UDP relay between one phone and Tandem. It drops and duplicates datagrams deterministically, by count, and
+//! never alters them.
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
 use std::sync::Arc;
@@ -7,17 +7,17 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// What the wire does to datagrams, both ways.
+/// The faults to inject, in both directions.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Faults {
-    /// Of this many datagrams the last is lost; 0: none.
+    /// Drops every nth datagram, or none if 0.
     pub lose_one_in: u64,
-    /// Of this many the last comes twice; 0: none.
+    /// Duplicates every nth datagram, or none if 0.
     pub double_one_in: u64,
 }
 
 pub struct Wire {
-    /// The address that the phone takes for the switch.
+    /// The address that the phone uses as its server.
     pub front: SocketAddrV4,
     stop: Arc<AtomicBool>,
     lost: Arc<AtomicU64>,
@@ -25,10 +25,10 @@ pub struct Wire {
 }
 
 impl Wire {
-    /// A wire at `host` between a phone at `phone` and the switch at `server`.
+    /// Starts a relay on `host` between `phone` and the node at `server`.
     pub fn lay(host: Ipv4Addr, phone: SocketAddrV4, server: SocketAddrV4, faults: Faults) -> Wire {
-        let front = UdpSocket::bind((host, 5060)).expect("the wire's phone end");
-        let back = UdpSocket::bind((host, 0)).expect("the wire's switch end");
+        let front = UdpSocket::bind((host, 5060)).expect("the relay's phone-side socket");
+        let back = UdpSocket::bind((host, 0)).expect("the relay's node-side socket");
         for socket in [&front, &back] {
             socket.set_read_timeout(Some(Duration::from_millis(50))).expect("a timeout");
         }
@@ -43,7 +43,7 @@ impl Wire {
         Wire { front: SocketAddrV4::new(host, 5060), stop, lost, threads }
     }
 
-    /// How many datagrams were lost so far.
+    /// The number of datagrams dropped so far.
     pub fn lost(&self) -> u64 {
         self.lost.load(Ordering::Relaxed)
     }

@@ -1,4 +1,4 @@
-//! A real mail server, which keeps what it takes.
+//! A real SMTP server that stores the mail it accepts.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -8,13 +8,13 @@ use super::{SOON, eventually, scratch};
 
 pub struct MailServer {
     pub port: u16,
-    /// `refuse` and `forget` in it are faults: see `tests/data/mail_server.py`.
+    /// Files named `refuse` and `forget` in this directory inject faults: see `tests/data/mail_server.py`.
     pub folder: PathBuf,
     _process: Guarded,
 }
 
 impl MailServer {
-    /// `name` is its folder's.
+    /// `name` names its scratch directory.
     pub fn start(name: &str) -> MailServer {
         let folder = scratch(name);
         let free = std::net::TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr());
@@ -31,7 +31,7 @@ impl MailServer {
         MailServer { port, folder, _process: process }
     }
 
-    /// What it has taken, in order.
+    /// The accepted messages, in order.
     pub fn mails(&self) -> Vec<String> {
         let names = (1..).map(|number| self.folder.join(format!("{number}.eml")));
         names.map_while(|path| std::fs::read_to_string(path).ok()).collect()

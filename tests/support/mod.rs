@@ -1,10 +1,10 @@
-//! What the end-to-end tests share: a three-node demo on addresses of its own, phones in Rust, SIPp and baresip, a lossy
-//! wire, and waiting with a deadline instead of sleeping.
+//! Support code for the end-to-end tests: a three-node demo cluster on its own subnet, test phones in Rust, SIPp and
+//! baresip, a lossy link, and polling with a deadline.
 #![allow(dead_code, missing_docs, unreachable_pub, reason = "each test binary uses a part of it")]
 #![allow(
     clippy::panic,
     clippy::indexing_slicing,
-    reason = "a test that finds something else than it expects must fail"
+    reason = "a test must panic on unexpected input"
 )]
 
 pub mod baresip;
@@ -33,7 +33,7 @@ use std::time::{Duration, Instant};
 
 pub use subnet::subnet;
 
-/// Asks `check` again and again until it gives a value; panics with `what` when the time is over.
+/// Polls `check` until it returns a value. Panics with `what` on timeout.
 #[track_caller]
 pub fn eventually<T>(within: Duration, what: &str, mut check: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + within;
@@ -58,7 +58,7 @@ pub fn is_root() -> bool {
     std::os::unix::fs::MetadataExt::uid(&std::fs::metadata("/proc/self").expect("procfs")) == 0
 }
 
-/// A new, empty directory. It is left there for a look after a failure.
+/// Creates an empty directory. It is not removed afterwards, so that failures can be inspected.
 pub fn scratch(name: &str) -> PathBuf {
     let dir = scratch_root().join(name);
     let _ = std::fs::remove_dir_all(&dir);
@@ -66,5 +66,5 @@ pub fn scratch(name: &str) -> PathBuf {
     dir
 }
 
-/// Ten seconds: for what happens at once unless the machine is very busy.
+/// The timeout for things that happen immediately unless the machine is very busy.
 pub const SOON: Duration = Duration::from_secs(10);

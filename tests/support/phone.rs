@@ -1,5 +1,5 @@
-//! A SIP phone that a test drives step by step, over UDP or TCP: what it expects must come, and what must not come is
-//! looked for. It repeats its requests over UDP as RFC 3261 asks, and answers retransmissions as before.
+//! A SIP user agent that a test drives step by step, over UDP, TCP or WebSocket. It retransmits requests over UDP as
+//! RFC 3261 requires, and repeats its response to a retransmitted request.
 
 mod calls;
 mod line;
@@ -24,31 +24,31 @@ use tandem_phones::message::{audio_sdp, tag_of};
 
 pub struct Phone {
     pub account: Account,
-    /// The name by which it proves itself: its number, unless it is told another one.
+    /// The digest user name. Defaults to the extension number.
     pub login: String,
     pub local: SocketAddrV4,
-    /// Further headers of its REGISTERs.
+    /// Extra headers for its REGISTER requests.
     pub registers_with: Vec<(&'static str, &'static str)>,
-    /// What the last REGISTER was challenged with and proved itself by; before its proof nothing can have been done.
+    /// The challenge that the last REGISTER answered. While this is `None`, the request cannot have had any effect.
     pub proved: Option<Challenge>,
     line: Line,
     inbox: VecDeque<Message>,
     answered: HashMap<String, Vec<u8>>,
     repeating: Option<(Vec<u8>, Instant, Duration)>,
-    /// Its INVITEs have a description. Else the other side's 200 offers, and its ACK answers.
+    /// Whether its INVITEs carry an SDP offer. If not, the offer is in the peer's 200 and the answer in the ACK (late
+    /// offer).
     pub offers: bool,
-    /// It knows no dialog any more.
+    /// Whether it answers every re-INVITE with 481.
     forgets: bool,
     call_id: String,
     cseq: u32,
 }
 
 thread_local! {
-    /// The last messages of all phones of this thread.
+    /// The latest messages of all phones on this thread.
     static HISTORY: RefCell<VecDeque<String>> = const { RefCell::new(VecDeque::new()) };
 }
 
-/// So many are kept.
 const REMEMBERED: usize = 60;
 
 fn word() -> String {
@@ -63,9 +63,9 @@ impl Phone {
         Phone::at(account, local, demo.sip(node))
     }
 
-    /// A phone at an address of its own that uses UDP.
+    /// A UDP phone on the address `local`.
     pub fn at(account: &Account, local: SocketAddrV4, server: SocketAddrV4) -> Phone {
-        // A child that is just being forked may still hold the address of a phone that is gone.
+        // A child that is being forked may still hold the socket of a dropped phone.
         let socket = super::eventually(super::SOON, "the phone's address", || UdpSocket::bind(local).ok());
         Phone::with(account, local, Line::Udp(socket, server))
     }
@@ -77,7 +77,7 @@ impl Phone {
         Phone::with(account, local, Line::Tcp(stream, Vec::new()))
     }
 
-    /// A phone as a browser has it, by a WebSocket to this node; `secured` makes the stream below that.
+    /// A phone that connects to this node by WebSocket, as a browser does. `secured` wraps the underlying stream.
     pub fn over_websocket(
         demo: &Demo,
         account: &Account,
@@ -87,7 +87,7 @@ impl Phone {
         Phone::over_websocket_at(account, SocketAddrV4::new(*demo.sip(node).ip(), 8080).into(), secured)
     }
 
-    /// The same to an API's address.
+    /// Like `over_websocket`, to this API address.
     pub fn over_websocket_at(
         account: &Account,
         api: SocketAddr,
@@ -115,7 +115,7 @@ impl Phone {
         }
     }
 
-    /// A registered phone.
+    /// Creates a UDP phone and registers it.
     pub fn registered(demo: &Demo, account: &Account, node: u8) -> Phone {
         let mut phone = Phone::new(demo, account, node);
         phone.register();
@@ -123,7 +123,7 @@ impl Phone {
         phone
     }
 
-    /// Over UDP: what it sends goes to this node from now on.
+    /// Sends further UDP messages to this server.
     pub fn turn_to(&mut self, server: SocketAddrV4) {
         if let Line::Udp(_, to) = &mut self.line {
             *to = server;
@@ -131,7 +131,7 @@ impl Phone {
     }
 
     pub fn contact(&self) -> String {
-        // A browser knows no address of its own.
+        // A browser does not know its own address.
         let host = if self.line.is_web() { "5x0cb2kd8f.invalid".to_owned() } else { self.local.to_string() };
         format!("<sip:{}@{host}{}>", self.account.number, self.line.names().1)
     }
@@ -144,13 +144,13 @@ impl Phone {
         response
     }
 
-    /// REGISTER with this Contact (empty: none) and Expires: the final response.
+    /// Sends REGISTER with this Contact (none if empty) and Expires. Returns the final response.
     #[track_caller]
     pub fn register_as(&mut self, contact: &str, expires: u32) -> Message {
         self.try_register(contact, expires, SOON).expect("an answer to REGISTER")
     }
 
-    /// The same, with `None` when no answer came in time.
+    /// Like `register_as`, but returns `None` on timeout.
     pub fn try_register(&mut self, contact: &str, expires: u32, within: Duration) -> Option<Message> {
         self.proved = None;
         for _ in 0..3 {
@@ -164,7 +164,7 @@ impl Phone {
         None
     }
 
-    /// Sends a REGISTER with what the last one proved itself by.
+    /// Sends one REGISTER, with credentials for the last challenge.
     pub fn send_register(&mut self, contact: &str, expires: u32) {
         let uri = format!("sip:{}", self.account.domain);
         let aor = format!("<sip:{}@{}>", self.account.number, self.account.domain);
@@ -190,7 +190,7 @@ impl Phone {
         self.send(&request);
     }
 
-    /// The final response to it.
+    /// Waits for the final response to the last REGISTER.
     pub fn answer_to_register(&mut self, within: Duration) -> Option<Message> {
         let cseq = self.cseq;
         self.next(within, |m| m.status().is_some_and(|s| s >= 200) && m.cseq() == Some((cseq, "REGISTER")))
@@ -204,18 +204,17 @@ impl Phone {
         format!("SIP/2.0/{} {};branch=z9hG4bK{};rport", self.line.names().0, self.local, word())
     }
 
-    /// Where this phone takes sound.
+    /// The phone's RTP address.
     pub fn audio(&self) -> SocketAddrV4 {
         SocketAddrV4::new(*self.local.ip(), 40_000)
     }
 
-    /// The session description of this phone.
     pub fn sdp(&self, direction: &str) -> String {
         let said = audio_sdp(self.audio(), 1, direction);
         if self.line.is_web() { as_browsers_say(&said) } else { said }
     }
 
-    /// Sends a message; a request other than ACK is repeated over UDP until something comes back.
+    /// Sends a message. Over UDP, a request other than ACK is retransmitted until a response arrives.
     pub fn send(&mut self, message: &Message) {
         let bytes = message.to_bytes();
         self.write(&bytes);
@@ -224,7 +223,7 @@ impl Phone {
         }
     }
 
-    /// Over UDP a request goes out again until a response comes, and a 2xx until its ACK.
+    /// Over UDP, a request is retransmitted until its response arrives, and a 2xx until its ACK.
     fn repeat_until_heard(&mut self, bytes: Vec<u8>) {
         if self.line.is_udp() {
             let interval = Duration::from_millis(500);
@@ -232,7 +231,7 @@ impl Phone {
         }
     }
 
-    /// What this thread's phones said and heard last, for the reader of a failure.
+    /// The latest messages that this thread's phones sent and received, for failure messages.
     pub fn history() -> String {
         HISTORY.with_borrow(|lines| lines.iter().map(|line| format!("  {line}\n")).collect())
     }
@@ -270,22 +269,22 @@ impl Phone {
         self.answered.insert(key(request), bytes);
     }
 
-    /// Waits until the switch has closed this phone's connection.
+    /// Waits until the node closes this phone's connection.
     pub fn sees_its_connection_closed(&mut self, within: Duration) -> bool {
         let Line::Tcp(stream, _) = &mut self.line else { return false };
         stream.set_read_timeout(Some(within)).expect("a timeout");
-        // What still comes before the end is of no interest here.
+        // Discard anything that arrives before the close.
         std::io::copy(stream, &mut std::io::sink()).is_ok()
     }
 
-    /// The next request of this method.
+    /// Waits for the next request with this method.
     #[track_caller]
     pub fn request(&mut self, method: &str) -> Message {
         let found = self.next(SOON, |m| m.method() == Some(method));
         found.unwrap_or_else(|| panic!("{}: no {method}\n{}", self.account.number, Phone::history()))
     }
 
-    /// Whether a request of this method comes within this time; it is answered 200.
+    /// Returns whether a request with this method arrives in time, and answers it with 200.
     pub fn hears(&mut self, method: &str, within: Duration) -> bool {
         let heard = self.next(within, |m| m.method() == Some(method));
         if let Some(request) = &heard {
@@ -294,7 +293,7 @@ impl Phone {
         heard.is_some()
     }
 
-    /// Waits for the first message that fits; others stay for later.
+    /// Waits for the first matching message. Others stay in the inbox.
     pub fn next(&mut self, within: Duration, fits: impl Fn(&Message) -> bool) -> Option<Message> {
         let deadline = Instant::now() + within;
         loop {
@@ -353,7 +352,7 @@ fn key(request: &Message) -> String {
     format!("{:?} {:?}", request.branch(), request.method())
 }
 
-/// Whether this is a response to that request.
+/// Whether `response` belongs to `request`.
 fn of(response: &Message, request: &Message) -> bool {
     response.status().is_some()
         && response.get("Call-ID") == request.get("Call-ID")
@@ -361,7 +360,7 @@ fn of(response: &Message, request: &Message) -> bool {
         && response.get("From").and_then(tag_of) == request.get("From").and_then(tag_of)
 }
 
-/// Who speaks SIP over a WebSocket encrypts his sound (RFC 8827).
+/// Converts SDP to what a browser sends: WebRTC requires DTLS-SRTP (RFC 8827).
 fn as_browsers_say(said: &str) -> String {
     let fingerprint = ["0A"; 32].join(":");
     said.replace("RTP/AVP", "UDP/TLS/RTP/SAVPF")

@@ -17,7 +17,7 @@ pub struct Pjsua {
 }
 
 impl Pjsua {
-    /// Registers at a node and plays a tone in each call. It calls `callee`, or answers.
+    /// Registers at a node and plays a tone in each call. It calls `callee` if given, and otherwise answers.
     pub fn start(demo: &Demo, account: &Account, node: u8, hertz: f64, callee: Option<&str>) -> Pjsua {
         let host = format!("192.0.2.{}", demo.host().octets()[3]);
         let dir = scratch(&format!("pjsua-{}-{host}", demo.net));
@@ -27,14 +27,14 @@ impl Pjsua {
         let (script, folder) = (script.to_string_lossy(), dir.to_string_lossy().into_owned());
         let mut arguments = vec![&*script, &host, DELAY_MS, &server, &name, &account.password, &folder];
         arguments.extend(callee);
-        // `deploy/install/python.sh` makes it, beside the build directory's `tmp`.
+        // `deploy/install/python.sh` creates this environment next to the build directory's `tmp`.
         let python = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../python/bin/python");
         let log = std::fs::File::create(dir.join("log")).expect("a log");
         let out = log.try_clone().expect("a log");
         Pjsua { _process: Guarded::start(&python, &arguments, out.into(), log.into()), dir }
     }
 
-    /// For each 20 ms that the phone has played so far, whether it held this tone.
+    /// For each 20 ms frame that the phone has played so far, whether it contained this tone.
     pub fn frames_with(&self, hertz: f64) -> Vec<bool> {
         // The header's lengths are written only when the recording ends.
         let bytes = std::fs::read(self.dir.join("heard.wav")).unwrap_or_default();

@@ -1,10 +1,10 @@
-//! Processes that tests start, and what they see of them.
+//! Starts and inspects child processes for tests.
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// A process that is told to stop when its standard input closes: so it goes even when the tests are killed.
+/// A child process that gets SIGTERM when its stdin closes, so it exits even if the tests are killed.
 pub struct Guarded {
     pub(super) child: Child,
     _input: Option<ChildStdin>,
@@ -42,42 +42,42 @@ impl Drop for Guarded {
 }
 
 pub(super) fn parent(pid: u32) -> u32 {
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("the process is there");
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("the process exists");
     let line = status.lines().find_map(|line| line.strip_prefix("PPid:")).expect("a parent");
     line.trim().parse().expect("a pid")
 }
 
 /// Whether all threads of a process are stopped.
 pub(super) fn stands_still(pid: &str) -> bool {
-    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("the process is there");
+    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("the process exists");
     threads.flatten().all(|thread| {
         let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
         stat.rsplit_once(") ").is_some_and(|(_, rest)| rest.starts_with('T'))
     })
 }
 
-/// The program under test.
+/// The binary under test.
 pub fn tandem() -> PathBuf {
     let built = option_env!("CARGO_BIN_EXE_tandem").map(PathBuf::from);
     std::env::var_os("TANDEM_BIN").map(PathBuf::from).or(built).expect("TANDEM_BIN, or run by cargo test")
 }
 
-/// What a process of the program has in its environment.
+/// Environment variables for a `tandem` process, as `NAME=value`.
 pub type Settings = Vec<String>;
 
-/// A wall clock that is set off, by `+2h` or the like, by a library that answers for the system's (Debian's faketime); the other
-/// clocks are right, as they are on a machine whose clock was set wrong.
+/// Offsets the wall clock, for example by `+2h`, with Debian's faketime. The monotonic clocks stay correct, as on a
+/// machine whose time is set wrong.
 pub fn clock_off(by: &str) -> Settings {
     let library = "LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1".to_owned();
     vec![library, format!("FAKETIME={by}"), "FAKETIME_DONT_FAKE_MONOTONIC=1".to_owned()]
 }
 
-/// A test build that passes for a release whose newest rules are these.
+/// Makes a test build imitate a release with this newest state machine version.
 pub fn release_of_rules(newest: u16) -> Settings {
     vec![format!("TANDEM_APPLY_VERSION={newest}")]
 }
 
-/// Runs another binary than the one under test.
+/// Runs a different binary from the one under test.
 pub fn other_binary(program: &Path) -> Settings {
     vec![format!("TANDEM_BIN={}", program.display())]
 }

@@ -1,4 +1,4 @@
-//! What a phone does in a call, step by step: each step must go as it is asked for.
+//! The test phone's call operations. Each step panics unless it gets the expected response.
 
 use std::net::SocketAddrV4;
 use std::time::Duration;
@@ -13,12 +13,12 @@ use super::{Phone, SOON, of, word};
 /// One call as this phone sees it.
 pub struct Call {
     pub leg: Leg,
-    /// The INVITE that made it, sent or received.
+    /// The INVITE that created it, sent or received.
     pub invite: Message,
 }
 
 impl Phone {
-    /// Calls a number and goes through the challenge: the call, whose INVITE is under way.
+    /// Calls a number and answers the digest challenge. Returns with the INVITE pending.
     pub fn call(&mut self, number: &str) -> Call {
         let uri = format!("sip:{number}@{}", self.account.domain);
         self.call_uri(&uri)
@@ -39,12 +39,12 @@ impl Phone {
         call
     }
 
-    /// Calls by somebody who asks for no proof.
+    /// Sends an INVITE without handling a digest challenge.
     pub fn call_untried(&mut self, uri: &str) -> Call {
         self.call_as(&self.account.number.clone(), uri)
     }
 
-    /// The same by this number.
+    /// Like `call_unauthenticated`, with this caller ID.
     pub fn call_as(&mut self, number: &str, uri: &str) -> Call {
         let from = format!("sip:{number}@{}", self.account.domain);
         let server = match &self.line {
@@ -56,7 +56,7 @@ impl Phone {
         Call { leg, invite }
     }
 
-    /// A re-INVITE with this description.
+    /// Sends a re-INVITE with this SDP.
     pub fn propose(&mut self, call: &mut Call, sdp: &str) {
         call.invite = self.invite_with(&mut call.leg, sdp);
     }
@@ -83,7 +83,7 @@ impl Phone {
         self.send(&ack);
     }
 
-    /// The next response to the call's INVITE of at least this status; a final one is acknowledged.
+    /// Waits for the next response to the call's INVITE with at least this status, and sends ACK if it is final.
     #[track_caller]
     pub fn response(&mut self, call: &mut Call, at_least: u16) -> Message {
         let found = self.next(SOON, |m| of(m, &call.invite) && m.status().is_some_and(|s| s >= at_least));
@@ -104,7 +104,7 @@ impl Phone {
         response
     }
 
-    /// The final response, which must be this one.
+    /// Waits for the final response, which must have this status.
     #[track_caller]
     pub fn expect(&mut self, call: &mut Call, status: u16) -> Message {
         let response = self.response(call, 200);
@@ -112,14 +112,14 @@ impl Phone {
         response
     }
 
-    /// The 200 to the call's INVITE, which is left without its ACK.
+    /// Waits for the 200 to the call's INVITE, without sending ACK.
     #[track_caller]
     pub fn hears_answer(&mut self, call: &Call) -> Message {
         let found = self.next(SOON, |m| of(m, &call.invite) && m.status() == Some(200));
         found.unwrap_or_else(|| panic!("{}: no 200", self.account.number))
     }
 
-    /// A re-INVITE with this direction; its 200.
+    /// Sends a re-INVITE with this SDP direction, and returns its 200.
     #[track_caller]
     pub fn renegotiate(&mut self, call: &mut Call, direction: &str) -> Message {
         let mut leg = call.leg.clone();
@@ -128,7 +128,7 @@ impl Phone {
         self.expect(call, 200)
     }
 
-    /// Takes back the INVITE; its CANCEL must be answered 200.
+    /// Sends CANCEL, which must be answered with 200.
     #[track_caller]
     pub fn cancel(&mut self, call: &Call) {
         let cancel = cancel_of(call);
@@ -147,14 +147,14 @@ impl Phone {
         Call { leg, invite }
     }
 
-    /// A call that comes within this time.
+    /// The next incoming call, if one arrives in time.
     pub fn rung_within(&mut self, within: Duration) -> Option<Call> {
         let invite = self.next(within, |message| message.method() == Some("INVITE"))?;
         let leg = Leg::called(0, &invite, &word(), self.local)?;
         Some(Call { leg, invite })
     }
 
-    /// The next incoming call, for which it says that it rings.
+    /// Waits for the next incoming call and sends 180 Ringing.
     #[track_caller]
     pub fn rings(&mut self) -> Call {
         let mut call = self.incoming();
@@ -162,7 +162,8 @@ impl Phone {
         call
     }
 
-    /// Answers the call's INVITE; a refusal waits for its ACK (that of a 2xx is awaited when the call ends).
+    /// Responds to the call's INVITE. After an error response it waits for the ACK. The ACK of a 2xx is awaited when
+    /// the call ends.
     #[track_caller]
     pub fn answer(&mut self, call: &mut Call, status: u16, reason: &str) {
         let described = status == 183 || (200..300).contains(&status);
@@ -170,7 +171,7 @@ impl Phone {
         self.answer_as(call, status, reason, &sdp);
     }
 
-    /// Sends the call to another number.
+    /// Redirects the call with 302.
     #[track_caller]
     pub fn redirect(&mut self, call: &Call, to: &str) {
         let moved = Message::response(&call.invite, 302, "Moved Temporarily", call.leg.tag());
@@ -178,7 +179,7 @@ impl Phone {
         self.acknowledged(call);
     }
 
-    /// Takes a re-INVITE with this description.
+    /// Accepts a re-INVITE with this SDP.
     #[track_caller]
     pub fn answer_with(&mut self, call: &mut Call, sdp: &str) {
         self.answer_as(call, 200, "OK", sdp);
@@ -202,7 +203,7 @@ impl Phone {
         }
     }
 
-    /// Waits for the ACK of this side's final answer.
+    /// Waits for the ACK of this phone's final response.
     #[track_caller]
     pub fn acknowledged(&mut self, call: &Call) -> Message {
         let id = call.leg.call_id.clone();
@@ -210,14 +211,14 @@ impl Phone {
         ack.unwrap_or_else(|| panic!("{}: no ACK\n{}", self.account.number, Phone::history()))
     }
 
-    /// Takes the re-INVITE by which the node that goes on with this call says where it is now; gives that.
+    /// Accepts and returns the re-INVITE that the call's new owner sends after a takeover.
     #[track_caller]
     pub fn is_told(&mut self, call: &Call) -> Message {
         let mut again = self.incoming();
-        assert_eq!(again.leg.call_id, call.leg.call_id, "it is told in the dialog that it has");
+        assert_eq!(again.leg.call_id, call.leg.call_id, "the re-INVITE is in the existing dialog");
         again.leg = call.leg.clone();
         self.answer(&mut again, 200, "OK");
-        // The new owner may also say an ACK of the former one again.
+        // The new owner may also resend the previous owner's ACK.
         let told = again.invite.cseq().map(|(number, _)| number);
         let is_its = |m: &Message| m.method() == Some("ACK") && m.cseq().map(|(number, _)| number) == told;
         let ack = self.next(SOON, |m| is_its(m) && m.get("Call-ID") == Some(&call.leg.call_id));
@@ -225,7 +226,7 @@ impl Phone {
         again.invite
     }
 
-    /// Presses a key, which the phone says by INFO; that must be answered 200.
+    /// Sends a DTMF digit by SIP INFO, which must be answered with 200.
     #[track_caller]
     pub fn press(&mut self, call: &mut Call, key: char) {
         let mut info = call.leg.request("INFO").with("Content-Type", "application/dtmf-relay");
@@ -236,7 +237,7 @@ impl Phone {
         assert_eq!(answer.expect("an answer to INFO").status(), Some(200));
     }
 
-    /// Puts the other side through (RFC 3515); that must be accepted.
+    /// Transfers the peer with REFER (RFC 3515), which must be accepted.
     #[track_caller]
     pub fn refer(&mut self, call: &mut Call, to: &str) {
         let mut refer = call.leg.request("REFER").with("Refer-To", to).with("Contact", &self.contact());
@@ -248,7 +249,7 @@ impl Phone {
         self.is_notified("SIP/2.0 100 ");
     }
 
-    /// Waits for the NOTIFY that says what has become of a transfer.
+    /// Waits for the NOTIFY that reports this transfer status.
     #[track_caller]
     pub fn is_notified(&mut self, status: &str) {
         let notify = self.request("NOTIFY");
@@ -267,7 +268,7 @@ impl Phone {
         assert_eq!(answer.status(), Some(200), "{}", answer.start);
     }
 
-    /// Sends BYE; the final answer to it.
+    /// Sends BYE and returns the final response.
     #[track_caller]
     pub fn bye(&mut self, call: &mut Call) -> Message {
         let mut bye = call.leg.request("BYE");
@@ -290,7 +291,7 @@ impl Phone {
         bye
     }
 
-    /// Answers a CANCEL and its INVITE, as RFC 3261 section 9.2 asks; gives the CANCEL.
+    /// Answers a CANCEL and its INVITE (RFC 3261 section 9.2). Returns the CANCEL.
     #[track_caller]
     pub fn cancelled(&mut self, call: &Call) -> Message {
         let cancel = self.request("CANCEL");
@@ -300,7 +301,7 @@ impl Phone {
         cancel
     }
 
-    /// Ends the INVITE of a call whose CANCEL was already seen.
+    /// Sends 487 for a call whose CANCEL was already received.
     pub fn refuse_cancelled(&mut self, call: &Call) {
         let terminated = Message::response(&call.invite, 487, "Request Terminated", call.leg.tag());
         self.respond(&call.invite, &terminated);
@@ -308,9 +309,9 @@ impl Phone {
 }
 
 impl Call {
-    /// Where the other side wants this phone's sound, by the description of a message.
+    /// The peer's RTP address, from the SDP in `message`.
     pub fn audio_of(message: &Message) -> SocketAddrV4 {
-        audio_address(&message.body).expect("a description with audio")
+        audio_address(&message.body).expect("SDP with an audio stream")
     }
 }
 

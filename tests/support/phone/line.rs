@@ -1,4 +1,4 @@
-//! How a phone's messages travel: datagrams to one server, a stream, or a WebSocket.
+//! The test phone's SIP transports: UDP to one server, TCP and WebSocket.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
@@ -14,11 +14,11 @@ pub(super) enum Line {
     Web(Box<WebSocket<Box<dyn Stream>>>),
 }
 
-/// What is below a WebSocket.
+/// The byte stream under a WebSocket.
 pub trait Stream: Read + Write + Send {}
 impl<S: Read + Write + Send> Stream for S {}
 
-/// How long is waited for something to come.
+/// The read timeout.
 const WAIT: Option<Duration> = Some(Duration::from_millis(20));
 
 impl Line {
@@ -30,7 +30,7 @@ impl Line {
         matches!(self, Line::Web(_))
     }
 
-    /// A WebSocket as a browser opens it for SIP (RFC 7118), over what `secured` makes of the connection.
+    /// Opens a SIP WebSocket as a browser does (RFC 7118), over the stream that `secured` returns.
     pub(super) fn web(
         server: SocketAddr,
         secured: impl FnOnce(TcpStream) -> Box<dyn Stream>,
@@ -38,7 +38,7 @@ impl Line {
         let tcp = TcpStream::connect(server).expect("the node listens for HTTP");
         let local = match tcp.local_addr().expect("an address") {
             SocketAddr::V4(local) => local,
-            // Browsers make up what they write of themselves.
+            // Browsers use a made-up address in their messages.
             SocketAddr::V6(local) => SocketAddrV4::new(Ipv4Addr::new(192, 0, 2, 1), local.port()),
         };
         let below = tcp.try_clone().expect("a socket");
@@ -50,7 +50,7 @@ impl Line {
         (Line::Web(Box::new(socket)), local)
     }
 
-    /// In a Via, and as the parameter of a URI where it needs one.
+    /// The transport's name in Via, and its URI parameter if it needs one.
     pub(super) fn names(&self) -> (&'static str, &'static str) {
         match self {
             Line::Udp(..) => ("UDP", ""),
@@ -67,7 +67,7 @@ impl Line {
         }
     }
 
-    /// Over UDP to whoever asked, by its Via.
+    /// Sends a response. Over UDP it goes to the address in the request's Via.
     pub(super) fn answer(&mut self, request: &Message, bytes: &[u8]) {
         let via =
             request.get("Via").and_then(|via| via.split([' ', ';']).nth(1)?.parse::<SocketAddrV4>().ok());
@@ -77,27 +77,27 @@ impl Line {
         }
     }
 
-    /// What comes within a moment; the switch must not have closed the connection.
+    /// Returns the messages that arrive within the read timeout. Panics if the connection fails.
     pub(super) fn read(&mut self) -> Vec<Message> {
         let mut buffer = [0_u8; 65_536];
         match self {
             Line::Udp(socket, _) => {
                 socket.set_read_timeout(WAIT).expect("a timeout");
                 let Ok(length) = socket.recv(&mut buffer) else { return Vec::new() };
-                vec![Message::parse(&buffer[..length]).expect("the switch sends SIP")]
+                vec![Message::parse(&buffer[..length]).expect("the node sends valid SIP")]
             }
             Line::Tcp(stream, bytes) => {
                 stream.set_read_timeout(WAIT).expect("a timeout");
                 match stream.read(&mut buffer) {
                     Ok(length) => bytes.extend(&buffer[..length]),
                     Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
-                    Err(error) => panic!("the switch closed the connection: {error}"),
+                    Err(error) => panic!("the node closed the connection: {error}"),
                 }
                 std::iter::from_fn(|| frame(bytes)).collect()
             }
             Line::Web(socket) => match socket.read() {
                 Ok(message) if message.is_text() => {
-                    vec![Message::parse(&message.into_data()).expect("the switch sends SIP")]
+                    vec![Message::parse(&message.into_data()).expect("the node sends valid SIP")]
                 }
                 Ok(_) => Vec::new(),
                 Err(Error::Io(error))
@@ -105,18 +105,18 @@ impl Line {
                 {
                     Vec::new()
                 }
-                Err(error) => panic!("the switch closed the WebSocket: {error}"),
+                Err(error) => panic!("the node closed the WebSocket: {error}"),
             },
         }
     }
 }
 
-/// One message off the stream, by Content-Length (RFC 3261 section 18.3).
+/// Takes one message off the stream, framed by Content-Length (RFC 3261 section 18.3).
 fn frame(bytes: &mut Vec<u8>) -> Option<Message> {
     let junk = bytes.iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count();
     bytes.drain(..junk);
     let head = bytes.windows(4).position(|four| four == b"\r\n\r\n")? + 4;
-    let message = Message::parse(&bytes[..head]).expect("the switch sends SIP");
+    let message = Message::parse(&bytes[..head]).expect("the node sends valid SIP");
     let length: usize =
         message.get("Content-Length").expect("Content-Length on a stream").parse().expect("a length");
     if bytes.len() < head + length {

@@ -1,4 +1,4 @@
-//! A phone that shows what others do (RFC 6665), and writes to them (RFC 3428).
+//! The test phone's SUBSCRIBE/NOTIFY for BLF and MWI (RFC 6665), and SIP MESSAGE (RFC 3428).
 
 use tandem_phones::digest::{Algorithm, Challenge};
 use tandem_phones::leg::Leg;
@@ -14,7 +14,7 @@ pub struct Watching {
 }
 
 impl Phone {
-    /// Asks to be told of an extension.
+    /// Subscribes to an event package of an extension.
     #[track_caller]
     pub fn watch(&mut self, number: &str, event: &'static str) -> Watching {
         let mut watching = Watching { leg: self.leg_to(number), event };
@@ -24,7 +24,7 @@ impl Phone {
         watching
     }
 
-    /// SUBSCRIBE for so many seconds: the final response.
+    /// Sends SUBSCRIBE with this Expires, and returns the final response.
     #[track_caller]
     pub fn watch_for(&mut self, watching: &mut Watching, expires: u32) -> Message {
         let (contact, expires) = (self.contact(), expires.to_string());
@@ -32,7 +32,7 @@ impl Phone {
         self.ask(&mut watching.leg, "SUBSCRIBE", &headers, "")
     }
 
-    /// Writes to an extension; the final response.
+    /// Sends a MESSAGE to an extension, and returns the final response.
     #[track_caller]
     pub fn write_to(&mut self, number: &str, text: &str) -> Message {
         let mut leg = self.leg_to(number);
@@ -51,7 +51,7 @@ impl Phone {
         Leg::calling(0, &own, &word(), &uri, server)
     }
 
-    /// Asks something, and proves who it is where that is wanted.
+    /// Sends a request, and authenticates if challenged.
     #[track_caller]
     fn ask(&mut self, leg: &mut Leg, method: &str, headers: &[(&str, &str)], body: &str) -> Message {
         for _ in 0..2 {
@@ -74,7 +74,7 @@ impl Phone {
         panic!("{}: two challenges", self.account.number);
     }
 
-    /// Waits until it is told something with this in it.
+    /// Waits for a NOTIFY whose body contains `part`.
     #[track_caller]
     pub fn is_shown(&mut self, part: &str) -> Message {
         let deadline = std::time::Instant::now() + SOON;
@@ -85,6 +85,6 @@ impl Phone {
                 return notify;
             }
         }
-        panic!("{}: never shown {part}\n{}", self.account.number, Phone::history());
+        panic!("{}: no NOTIFY with {part}\n{}", self.account.number, Phone::history());
     }
 }

@@ -1,4 +1,4 @@
-//! A whole short call between two phones of one test, for when it may fail at any step.
+//! A complete short call between two test phones, for tests in which any step may fail.
 
 use std::time::{Duration, Instant};
 
@@ -10,9 +10,9 @@ use super::calls::{Call, cancel_of};
 use super::{Phone, of, word};
 
 impl Phone {
-    /// A whole short call to another phone of the same test, for when it may fail: both answered, then ended with 200.
+    /// Calls `other`, which answers, then hangs up. Returns the step that failed instead of panicking.
     pub fn try_call(&mut self, other: &mut Phone, within: Duration) -> Result<(), String> {
-        // Each call is over with its BYE: who asks for it later (a successor of the node that died at its end) is told.
+        // If the owner dies as the call ends, its successor sends re-INVITEs for the finished call. They get 481.
         (self.forgets, other.forgets) = (true, true);
         while let Some(stale) = other.next(Duration::from_millis(30), |m| m.method() == Some("INVITE")) {
             other.reply(&stale, 486, "Busy Here");
