@@ -20,7 +20,7 @@ pub(super) struct Replica {
 }
 
 enum Pending {
-    Call(Proposal, Command),
+    Call(Proposal, Box<Command>),
     Feature(Box<Commit>),
 }
 
@@ -48,7 +48,7 @@ impl Replica {
     }
 
     pub(super) fn propose(&mut self, what: Proposal, command: Command) {
-        self.pending.push(Pending::Call(what, command));
+        self.pending.push(Pending::Call(what, Box::new(command)));
     }
 
     fn apply(&mut self, now_ms: u64, command: Command) -> (Outcome, Vec<EventKind>) {
@@ -81,7 +81,7 @@ impl Bench {
         while !self.replica().pending.is_empty() {
             match self.replica().pending.remove(0) {
                 Pending::Call(what, command) => {
-                    self.apply(command, |outcome| Some(Input::Proposed { what, outcome: Some(outcome) }))
+                    self.apply(*command, |outcome| Some(Input::Proposed { what, outcome: Some(outcome) }))
                 }
                 Pending::Feature(commit) => {
                     let Commit { command, on_success, on_failure } = *commit;
