@@ -1,5 +1,5 @@
-//! Who belongs to the cluster: identities, invitations, joining, promotion, removal, and what tells an old copy of a node from
-//! the node.
+//! Cluster membership: node identity, invitations, joining, promotion, removal, and detection of stale copies of a
+//! node.
 
 pub(crate) mod archive_holders;
 pub(crate) mod identity;

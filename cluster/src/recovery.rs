@@ -1,4 +1,4 @@
-//! When a node or a quorum is lost for good: backups, the forced quorum, salvage. Also moving a data directory.
+//! Disaster recovery: backup and restore, forcing a quorum, and salvaging CDRs. Also moves a data directory.
 
 pub(crate) mod backup;
 pub(crate) mod directory;

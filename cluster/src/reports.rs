@@ -1,4 +1,4 @@
-//! What operators are told of the cluster.
+//! Reports for operators: cluster status, state hashes, `doctor` and ledger reconciliation.
 
 pub(crate) mod doctor;
 pub(crate) mod reconciliation;

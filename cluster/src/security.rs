@@ -1,4 +1,4 @@
-//! What only members know: the cluster keys, the CA and its certificates, TLS between nodes.
+//! The cluster's secrets: cluster keys, the CA and its certificates, and TLS between nodes.
 
 pub(crate) mod keys;
 pub(crate) mod renewal;

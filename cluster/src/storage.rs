@@ -1,4 +1,4 @@
-//! What stands on the disk: segment files, the archive on them, and how the disk is.
+//! On-disk storage: segment files, the archive built on them, content-addressed files, and disk health.
 
 pub mod archive;
 pub mod disk;

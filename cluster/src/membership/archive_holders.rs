@@ -1,7 +1,7 @@
-//! Who has the archive whole: asked before a learner votes, and before a voter goes.
+//! Finds out which nodes have the complete archive, before a learner is promoted or a voter is removed.
 //!
-//! A node answers by reading every record it has and checking the chain ([`Archive`](crate::Archive) keeps what it found
-//! good), so a file that was lost or has rotted is noticed while the others still have it.
+//! A node answers by reading every record and verifying the hash chain ([`Archive`](crate::Archive) remembers how far
+//! it has verified). A lost or corrupt file is therefore noticed while other nodes still have it.
 
 use std::time::Duration;
 
@@ -15,15 +15,15 @@ use crate::storage::archive::READING;
 use crate::storage::archive::record::STREAMS;
 use crate::version::read_message;
 
-/// The heads of what a node has whole, or why it has not. One of an older release knows fewer streams.
+/// A node's verified stream heads, or why it cannot report them. An older release reports fewer streams.
 pub(crate) type ArchiveHeads = Result<Vec<StreamHead>, String>;
 
-/// A node catches up for so long before it answers.
+/// How long a node waits to catch up, and then for the verification, before it answers.
 const WAIT: Duration = Duration::from_secs(4);
 const TIMEOUT: Duration = Duration::from_secs(8);
 
 impl Node {
-    /// What this node has whole, once it has applied a position.
+    /// Waits until this node has applied `position`, then verifies its archive.
     pub(crate) async fn archive_heads_here(&self, position: u64) -> ArchiveHeads {
         if !self.wait_applied(position, WAIT).await {
             return Err(format!("has not applied position {position} yet"));
@@ -45,7 +45,7 @@ impl Node {
         read_message::<ArchiveHeads>(&answer.map_err(|e| e.to_string())?).map_err(|e| e.to_string())?
     }
 
-    /// Why a node has not the whole archive, as far as this one knows it.
+    /// Why node `id` does not have the complete archive, compared with this node's state. `None` if it does.
     pub(crate) async fn lacks_archive(&self, id: NodeId) -> Option<String> {
         let view = self.shared.view.load_full();
         let held = match self.archive_heads_of(id, view.position).await {
@@ -54,11 +54,11 @@ impl Node {
         };
         STREAMS.into_iter().zip(held).find_map(|(stream, head)| {
             let wanted = view.streams.get(&stream).copied().unwrap_or_default();
-            lacking(head, wanted).map(|what| format!("of its {stream:?}, {what}"))
+            lacking(head, wanted).map(|what| format!("{stream:?}: {what}"))
         })
     }
 
-    /// Why a voter can't go: too few of those that stay have the archive whole.
+    /// Why a voter cannot be removed: fewer than a majority of the remaining voters have the complete archive.
     pub(crate) async fn archive_needs(&self, leaving: NodeId) -> Option<String> {
         let voters: Vec<NodeId> = self.metrics().membership_config.voter_ids().map(NodeId).collect();
         let staying: Vec<NodeId> = voters.into_iter().filter(|id| *id != leaving).collect();
@@ -73,7 +73,7 @@ impl Node {
         let (holders, needed) = (staying.len() - lacking.len(), staying.len() / 2 + 1);
         (holders < needed).then(|| {
             format!(
-                "the archive (CDRs, events, audit) is whole on {holders} of the {} voters that would stay, and {needed} are needed; {}",
+                "the archive is whole on {holders} of the {} voters that would stay, and {needed} are needed; {}",
                 staying.len(),
                 lacking.join("; ")
             )
@@ -81,10 +81,10 @@ impl Node {
     }
 }
 
-/// More than is wanted is fine: the node has gone on meanwhile, and its own apply compares each record's chain.
+/// Extra records are fine: the node has applied more since, and it verifies each record's hash chain as it does.
 fn lacking(head: StreamHead, wanted: StreamHead) -> Option<String> {
     if head.count < wanted.count {
-        return Some(format!("{} of {} records are there", head.count, wanted.count));
+        return Some(format!("it has {} of {} records", head.count, wanted.count));
     }
     (head.count == wanted.count && head.chain != wanted.chain)
         .then(|| "the records differ from the cluster's".to_owned())
@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn fewer_records_or_others_are_lacking_and_more_are_not() {
-        assert_eq!(lacking(head(2, 1), head(3, 2)), Some("2 of 3 records are there".to_owned()));
+        assert_eq!(lacking(head(2, 1), head(3, 2)), Some("it has 2 of 3 records".to_owned()));
         assert_eq!(lacking(head(3, 1), head(3, 2)), Some("the records differ from the cluster's".to_owned()));
         assert_eq!(lacking(head(3, 2), head(3, 2)), None);
         assert_eq!(lacking(head(4, 9), head(3, 2)), None);

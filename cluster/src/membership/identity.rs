@@ -1,8 +1,8 @@
-//! Who this node is: the identity file, the directory's lock, the incarnation.
+//! This node's identity file, the lock on its data directory, and its incarnation number.
 //!
-//! The identity file says which file it is: its inode and the nanosecond of its birth. A copy of the directory has other
-//! ones, so that it can't act under the original's name; the device's number is left out, as it changes with the
-//! order in which disks are found.
+//! The identity file records its own inode and birth time in nanoseconds. A copy of the directory has different ones,
+//! so it cannot impersonate the original. The device number is left out, because it depends on the order in which disks
+//! are detected.
 
 use std::fmt;
 use std::fs::File;
@@ -17,8 +17,8 @@ use tandem_state::{ClusterId, Incarnation, NodeId, Role};
 
 use crate::storage::segment::{SegmentError, replace_file, sync_directory};
 
-/// Drawn when a quorum is forced out of one survivor: two that are forced apart come to the same generation, and are two
-/// clusters all the same. 0 before that, and where a release that drew none did it.
+/// A random id that `force-quorum` generates. Two survivors that are forced separately reach the same generation, and
+/// only this id distinguishes their clusters. 0 if no quorum was forced, or if a release without fork ids forced it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub(crate) struct Fork(pub(crate) u64);
 
@@ -36,7 +36,7 @@ pub(crate) struct Lost {
     pub(crate) address: String,
 }
 
-/// What the identity file holds. It is written by `init` or `join`, and anew when the quorum is forced.
+/// The content of the identity file. `init` or `join` writes it, and `force-quorum` rewrites it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Identity {
     pub(crate) cluster: ClusterId,
@@ -44,43 +44,43 @@ pub(crate) struct Identity {
     pub(crate) fork: Fork,
     pub(crate) node: NodeId,
     pub(crate) role: Role,
-    /// Made by `init`: begins the cluster by itself.
+    /// Created by `init`: this node bootstraps the cluster.
     pub(crate) first: bool,
-    /// Where members were when this node joined.
+    /// The members' addresses when this node joined.
     pub(crate) members: Vec<(NodeId, String)>,
-    /// Known to the survivor alone.
+    /// The voters declared lost. Set only on the node on which the quorum was forced.
     pub(crate) lost: Vec<Lost>,
 }
 
-/// Which file it is, as the file system tells it.
+/// The inode and birth time that distinguish a file from its copies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Birth {
     inode: u64,
     born_ns: u64,
 }
 
-/// Ids as text, so that the file can be read by people.
+/// The JSON form. Ids are text, so that operators can read the file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Written {
     layout: u32,
     cluster_id: String,
     generation: u64,
-    /// Absent, as in older releases, where no quorum was forced.
+    /// Absent if no quorum was forced, so that older releases can read the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     fork: Option<String>,
     node_id: String,
     role: Role,
     first: bool,
     members: Vec<(String, String)>,
-    /// Absent like the fork: id, name, address.
+    /// Id, name and address of each lost voter. Absent if no quorum was forced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     lost: Vec<(String, String, String)>,
-    /// Of this file; absent where the file system doesn't tell.
+    /// Of this file. `None` if the file system reports no birth time.
     birth: Option<Birth>,
 }
 
-/// Why an identity can't be had.
+/// Why the identity cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum IdentityError {
     #[error(transparent)]
@@ -89,7 +89,7 @@ pub(crate) enum IdentityError {
     Copied(String),
 }
 
-/// Whether copies of a directory will be told from it.
+/// Whether the file system allows copies of the directory to be detected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Copies {
     Told,
@@ -144,7 +144,7 @@ impl Identity {
         }
     }
 
-    /// Reads the identity, if this is the very file that was written.
+    /// Reads the identity. Fails if the file is a copy.
     pub(crate) fn load(data: &Path) -> Result<Identity, IdentityError> {
         match Identity::read(data)? {
             (identity, true) => Ok(identity),
@@ -152,8 +152,7 @@ impl Identity {
         }
     }
 
-    /// Reads the identity, maybe in a copy, for who only wants to know what is there; and whether this is the very file
-    /// that was written.
+    /// Reads the identity for inspection, even from a copy. The flag is true if the file is the original.
     pub(crate) fn read(data: &Path) -> Result<(Identity, bool), SegmentError> {
         let path = data.join(FILE);
         let io = |e| SegmentError::io(&path, e);
@@ -166,7 +165,7 @@ impl Identity {
             return Err(SegmentError::newer(&path, format!("it has layout {layout}")));
         }
         let written: Written = serde_json::from_value(json).map_err(|e| rot(&e.to_string()))?;
-        let identity = Identity::of(&written).ok_or_else(|| rot("a field makes no sense"))?;
+        let identity = Identity::of(&written).ok_or_else(|| rot("a field is invalid"))?;
         let is_original = written.birth.is_none() || written.birth == Birth::of(&file).map_err(io)?;
         Ok((identity, is_original))
     }
@@ -213,10 +212,10 @@ impl Birth {
     }
 }
 
-/// The file that is locked.
+/// The name of the lock file.
 pub(crate) const LOCK: &str = "lock";
 
-/// Holds the directory for this process; let go when dropped or at the process's end.
+/// An exclusive lock on the data directory, released on drop or when the process exits.
 #[derive(Debug)]
 pub(crate) struct DirectoryLock {
     _file: File,
@@ -236,7 +235,7 @@ impl DirectoryLock {
     }
 }
 
-/// Where the incarnation is kept.
+/// The file that stores the incarnation number.
 const INCARNATION: &str = "incarnation";
 
 /// Whether a node was ever started in the directory.
@@ -244,11 +243,11 @@ pub(crate) fn has_run(data: &Path) -> bool {
     data.join(INCARNATION).exists()
 }
 
-/// Raises the incarnation durably. Only under the lock.
+/// Increments the incarnation number durably. Requires the directory lock.
 pub(crate) fn raise_incarnation(data: &Path, _under: &DirectoryLock) -> Result<Incarnation, SegmentError> {
     let path: PathBuf = data.join(INCARNATION);
     let last: u64 = match std::fs::read_to_string(&path) {
-        Ok(text) => text.trim().parse().map_err(|_| SegmentError::rot(&path, 0, "this is no number"))?,
+        Ok(text) => text.trim().parse().map_err(|_| SegmentError::rot(&path, 0, "it is not a number"))?,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => 0,
         Err(error) => return Err(SegmentError::io(&path, error)),
     };
@@ -256,12 +255,12 @@ pub(crate) fn raise_incarnation(data: &Path, _under: &DirectoryLock) -> Result<I
     Ok(Incarnation(last + 1))
 }
 
-/// Lower-case hexadecimal digits.
+/// Encodes bytes as lower-case hexadecimal.
 pub(crate) fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// The bytes of hexadecimal digits.
+/// Decodes hexadecimal text.
 pub(crate) fn from_hex(text: &str) -> Option<Vec<u8>> {
     let digits: Vec<u8> =
         text.chars().map(|c| c.to_digit(16).and_then(|d| u8::try_from(d).ok())).collect::<Option<_>>()?;

@@ -1,7 +1,6 @@
-//! Invitations: a join token says where the cluster is, how its CA is known, and a secret that works once and not for
-//! long.
+//! Invitations. A join token carries the cluster's addresses, the pin of its CA, and a short-lived, single-use secret.
 //!
-//! The inviting node keeps invitations in memory only: a restart ends them.
+//! The inviting node keeps invitations only in memory, so a restart invalidates them.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -18,30 +17,30 @@ use crate::rpc::handshake::{Key, Refused, random, random_number};
 use crate::security::tls::Pin;
 use crate::version::read_message;
 
-/// What a join token says.
+/// The content of a join token.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct JoinToken {
     #[n(1)]
     pub(crate) cluster: ClusterId,
-    /// Where to ask, in turn.
+    /// The addresses to try, in order.
     #[n(2)]
     pub(crate) addresses: Vec<String>,
-    /// Of the cluster's CA.
+    /// The pin of the cluster's CA.
     #[n(3)]
     pub(crate) pin: Pin,
     #[n(4)]
     pub(crate) invitation: u64,
     #[n(5)]
     pub(crate) secret: Key,
-    /// Not good after then, in seconds since 1970, by the clock of the node that made it.
+    /// Expiry in Unix seconds, by the inviting node's clock.
     #[n(6)]
     pub(crate) until_s: u64,
-    /// The name of the node that it is for; absent: any.
+    /// The name that the joining node must have. `None` allows any.
     #[n(7)]
     pub(crate) node: Option<String>,
 }
 
-/// The name of the node that a join token is for, if it is for one.
+/// The node name that a join token is restricted to, if any.
 pub fn invited_node(token: &str) -> Option<String> {
     JoinToken::parse(token)?.node
 }
@@ -59,7 +58,7 @@ impl JoinToken {
     }
 }
 
-/// The invitations of this node: those that may still be used, and for a while those that may not, to say why.
+/// This node's invitations. Used and expired ones are kept for a while, so that a refusal can give the reason.
 #[derive(Debug, Default)]
 pub(crate) struct Invitations {
     made: Mutex<BTreeMap<u64, Invitation>>,
@@ -83,13 +82,13 @@ impl Invitation {
     }
 }
 
-/// Those that may be used at once.
+/// The limit on valid invitations.
 const OPEN_MAX: usize = 64;
-/// All that are remembered.
+/// The limit on stored invitations, including used and expired ones.
 const MADE_MAX: usize = 256;
 
 impl Invitations {
-    /// Makes one.
+    /// Creates an invitation. Returns its number and secret.
     pub(crate) fn invite(&self, role: Role, ttl: Duration) -> Result<(u64, Key), InviteError> {
         let secret = random().map_err(|_| InviteError::NoRandomness)?;
         let number = random_number().map_err(|_| InviteError::NoRandomness)?;
@@ -104,7 +103,7 @@ impl Invitations {
         Ok((number, secret))
     }
 
-    /// The secret of one that may still be used.
+    /// The secret of an invitation that is still valid.
     pub(crate) fn secret(&self, number: u64) -> Result<Key, Refused> {
         let made = self.made();
         let invitation = made.get(&number).ok_or(Refused::InvitationUnknown)?;
@@ -112,7 +111,7 @@ impl Invitations {
         Ok(invitation.secret)
     }
 
-    /// Uses one up.
+    /// Marks an invitation as used.
     pub(crate) fn take(&self, number: u64) -> Result<Role, Refused> {
         let mut made = self.made();
         let invitation = made.get_mut(&number).ok_or(Refused::InvitationUnknown)?;

@@ -1,8 +1,8 @@
-//! What became of those that were declared lost when this node's quorum was forced: it knocks at their doors from then on.
+//! Probes the voters that were declared lost when this node's quorum was forced.
 //!
-//! One that lives after all learns of the higher generation and ends. One that was forced too, apart from this node, is of
-//! another fork: the two refuse each other ([`Refused::Fork`], or [`Refused::Generation`] where one was forced more often),
-//! and both say so until one is gone.
+//! A lost node that is still running learns of the higher generation and exits. A node that was also forced, separately
+//! from this one, belongs to another fork. The two reject each other ([`Refused::Fork`], or [`Refused::Generation`] if
+//! one was forced more often), and both report the split until one is shut down.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,12 +15,12 @@ use crate::membership::identity::{Fork, Lost};
 use crate::node::Node;
 use crate::rpc::handshake::{HandshakeError, Refused};
 
-/// How often the lost ones are looked for.
+/// The interval between probes.
 const PAUSE: Duration = Duration::from_secs(10);
-/// Who was not met for so long is gone.
+/// A fork is forgotten after this long without contact.
 const GONE: Duration = Duration::from_secs(60);
 
-/// Nodes of another fork. Each has shown a certificate of the cluster, so there are few.
+/// Nodes of other forks. Each has presented a certificate of this cluster, so the map stays small.
 #[derive(Default)]
 pub(crate) struct Forks(Mutex<BTreeMap<NodeId, (Fork, Instant)>>);
 
@@ -29,12 +29,12 @@ impl Forks {
         if self.lock().insert(node, (fork, Instant::now())).is_none() {
             tracing::error!(
                 %node, %fork,
-                "a node of another fork of this cluster is up: two survivors were forced apart, see deploy/runbooks/quorum-lost.md"
+                "another fork is running: two survivors were forced apart; see deploy/runbooks/quorum-lost.md"
             );
         }
     }
 
-    /// Those that were met a moment ago.
+    /// The nodes seen within [`FORK_EXPIRY`].
     pub(crate) fn up(&self) -> BTreeMap<NodeId, Fork> {
         let mut met = self.lock();
         met.retain(|_, (_, at)| at.elapsed() < GONE);
@@ -47,14 +47,14 @@ impl Forks {
 }
 
 impl Node {
-    /// Nodes of other forks, by the names that they had.
+    /// The running nodes of other forks, by their former names.
     pub(crate) fn other_forks(&self) -> Vec<(String, Fork)> {
         let lost = |id| self.identity.lost.iter().find(|lost| lost.node == id);
         let name = |id: NodeId| lost(id).map_or_else(|| id.to_string(), |lost| lost.name.clone());
         self.forks.up().into_iter().map(|(id, fork)| (name(id), fork)).collect()
     }
 
-    /// Whether there is reason to look for it: not once a member stands at its address.
+    /// A lost voter is no longer probed once another member uses its address.
     fn is_missed(&self, lost: &Lost) -> bool {
         let view = self.shared.view.load();
         !view
@@ -65,7 +65,7 @@ impl Node {
     }
 }
 
-/// Looks for the lost ones until the node stops.
+/// Probes the lost voters until the node stops.
 pub(crate) async fn look(node: Arc<Node>) {
     let mut told = BTreeSet::new();
     loop {
@@ -75,17 +75,18 @@ pub(crate) async fn look(node: Arc<Node>) {
                     HandshakeError::Refused(Refused::Fork { called, .. })
                     | HandshakeError::Refusing(Refused::Fork { called, .. }),
                 ) => node.forks.met(lost.node, called),
-                // An older release, which compares no forks: to it this node is one that was removed.
+                // An older release does not compare forks, and regards this node as removed.
                 Err(HandshakeError::Refused(Refused::Removed(_))) => {
                     node.forks.met(lost.node, Fork::default());
                 }
-                // It was forced more often than this node: no word of ours ends it, and this node is not one that it counts.
+                // The peer was forced more often than this node. Neither node makes the other exit.
                 Err(HandshakeError::Refused(Refused::Generation { called, .. }))
                     if called > node.identity.generation =>
                 {
                     node.forks.met(lost.node, Fork::default());
                 }
-                // Met at two looks in a row, it knew of this generation and did not end: it was forced too, and less often.
+                // The peer learned of this generation at the last probe and did not exit. It was also forced, but less
+                // often.
                 Err(HandshakeError::Refused(Refused::Generation { .. })) if !told.insert(lost.node) => {
                     node.forks.met(lost.node, Fork::default());
                 }
@@ -93,7 +94,7 @@ pub(crate) async fn look(node: Arc<Node>) {
                     tracing::warn!(
                         node = lost.name,
                         generation = called,
-                        "a node that was declared lost is up: of a lower generation it ends by itself"
+                        "a node that was declared lost is running; it exits because its generation is lower"
                     );
                 }
                 Ok(()) | Err(_) => {

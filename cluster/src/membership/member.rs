@@ -1,4 +1,4 @@
-//! Changes of membership: asked of any node, carried out by the leader ([`change`]).
+//! Membership changes. Any node accepts a request, and the leader executes it ([`change`]).
 
 mod change;
 
@@ -14,7 +14,7 @@ use crate::node::Node;
 use crate::rpc::Method;
 use crate::version::read_message;
 
-/// What may be asked of the leader.
+/// A membership change to request from the leader.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) enum MemberAsk {
     #[n(1)]
@@ -32,7 +32,7 @@ pub(crate) enum MemberAsk {
     Lead(#[n(1)] NodeId),
 }
 
-/// What the asked node says.
+/// The response to a [`MemberRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) enum MemberAnswer {
     #[n(1)]
@@ -45,13 +45,13 @@ pub(crate) enum MemberAnswer {
     NoNode,
 }
 
-/// A node that the cluster refused asks again after this: each time is an entry of the log.
+/// The retry interval of a node that the cluster refused. Each attempt costs a Raft log entry.
 const REFUSED_AGAIN: Duration = Duration::from_secs(3);
 /// How long one change may take.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 
 impl Node {
-    /// Finds the leader and has it carry the change out.
+    /// Finds the leader and has it execute the change.
     pub(crate) async fn change_membership(&self, ask: MemberAsk) -> Result<(), MemberError> {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let mut leader = self.leader_hint();
@@ -75,13 +75,13 @@ impl Node {
         Err(MemberError::NoLeader)
     }
 
-    /// Asks one node, which may know another to ask.
+    /// Sends the request to one node, which may redirect to the leader.
     pub(crate) async fn ask_member(&self, node: NodeId, ask: &MemberAsk) -> Option<MemberAnswer> {
         let answer = self.peers.call(node, Method::Member, encode(ask).into(), CHANGE_TIMEOUT).await.ok()?;
         read_message(&answer).ok()
     }
 
-    /// Carries a change out, if this node leads.
+    /// Executes a change if this node is the leader.
     pub(crate) async fn member_here(&self, ask: MemberAsk) -> MemberAnswer {
         let leader = self.leader_hint();
         if leader != Some(self.id()) {
@@ -92,8 +92,8 @@ impl Node {
     }
 }
 
-/// At a node's start: becomes a member if it is none, then says of itself what it is, until the cluster takes that: a node
-/// whose name is taken is let in once the other one is removed.
+/// Runs at startup: joins as a learner if necessary, then proposes `NodeStarted` until the cluster accepts it. A node
+/// whose name is taken is accepted once the other node is removed.
 pub(crate) async fn announce(node: Arc<Node>) {
     join_as_learner(&node).await;
     let me = Principal::Node(node.id());
@@ -104,8 +104,8 @@ pub(crate) async fn announce(node: Arc<Node>) {
                 let refused = committed.outcome.err().map(|refusal| refusal.to_string());
                 if node.shared.note_refused(refused.clone()) {
                     match &refused {
-                        Some(why) => tracing::error!(why, "the cluster refuses this node, which asks again"),
-                        None => tracing::info!("the cluster takes this node now"),
+                        Some(why) => tracing::error!(why, "the cluster refused this node; retrying"),
+                        None => tracing::info!("the cluster accepted this node"),
                     }
                 }
                 if refused.is_none() {
@@ -114,15 +114,15 @@ pub(crate) async fn announce(node: Arc<Node>) {
                 tokio::time::sleep(REFUSED_AGAIN).await;
             }
             Err(error) => {
-                tracing::warn!(%error, "the cluster has not heard of this start yet");
+                tracing::warn!(%error, "cannot commit this node's start; retrying");
                 tokio::time::sleep(Duration::from_millis(500)).await;
             }
         }
     }
 }
 
-/// While this node leads: looks after the members ([`Node::tend_members`]), until the node stops. It is no part of
-/// `leader::tend`, for a learner may take seconds to say what it has of the archive.
+/// Calls [`Node::reconcile_members`] while this node is the leader, until it stops. This is separate from the leader's
+/// main loop, because a learner may take seconds to verify its archive.
 pub(crate) async fn tend(node: Arc<Node>) {
     const LOOK: Duration = Duration::from_millis(200);
     const AGAIN: Duration = Duration::from_secs(2);
@@ -150,7 +150,7 @@ async fn join_as_learner(node: &Node) {
         match node.ask_member(asked, &ask).await {
             Some(MemberAnswer::NotLeader(Some(leader))) => hint = Some(leader),
             Some(MemberAnswer::Refused(why)) => {
-                tracing::warn!(why, "the cluster does not take this node yet")
+                tracing::warn!(why, "the cluster refused to add this node as a learner; retrying")
             }
             Some(_) | None => {}
         }

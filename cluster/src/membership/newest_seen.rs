@@ -1,8 +1,8 @@
-//! What was seen of each node, in the log and on connections: nobody may show less than that.
+//! The newest state seen of each node, in the Raft log and on connections. A node that presents less is rejected.
 //!
-//! A removed node, an older process, and a data directory that is an older copy of what it was, or lost what it had
-//! acknowledged to this node while that led, are known by it. Both
-//! sides of a connection look: who knows better neither takes votes and writes from such a node nor asks it for any.
+//! This detects a removed node, a superseded process, a data directory restored from an older copy, and a node that
+//! lost entries it had acknowledged to this leader. Both sides of a connection check. The side that detects a stale
+//! peer neither accepts votes and writes from it nor requests any.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,22 +12,23 @@ use tandem_state::{Incarnation, NodeId, State};
 use crate::rpc::handshake::{Refused, Start};
 use crate::shared::Shared;
 
-/// See the module.
+/// Checks the start state that peers present in the handshake.
 pub(crate) struct NewestSeen {
     shared: Arc<Shared>,
-    /// Nodes have proved who they are before they are entered here, so that it stays small.
+    /// Only authenticated nodes are entered, so the map stays small.
     met: Mutex<BTreeMap<NodeId, Met>>,
 }
 
-/// What this process knows of a node's newest process.
+/// The newest process of a node that this process has seen.
 struct Met {
     start: Start,
-    /// The term of this node's lead and the last log position that the other acknowledged in it.
+    /// The term in which this node was leader, and the last log position that the peer acknowledged in it.
     acknowledged: Option<(u64, u64)>,
 }
 
 impl Met {
-    /// What was acknowledged and is not there. Under a later vote another leader may have overwritten it.
+    /// The acknowledged term and position, if the peer no longer has them. In a later term, another leader may
+    /// legitimately have overwritten them.
     fn lost(&self, shown: Start) -> Option<(u64, u64)> {
         let (term, position) = self.acknowledged?;
         let is_there = shown.term > term || (shown.term == term && shown.position >= position);
@@ -35,7 +36,7 @@ impl Met {
     }
 }
 
-/// The state takes nothing of a removed node any more: its window says so.
+/// The incarnation in the window of a removed node. The state machine accepts no more proposals from it.
 const REMOVED: Incarnation = Incarnation(u64::MAX);
 
 impl NewestSeen {
@@ -43,7 +44,7 @@ impl NewestSeen {
         NewestSeen { shared, met: Mutex::default() }
     }
 
-    /// A node shows how its process began.
+    /// Checks and records the start state that a node presents.
     pub(crate) fn meet(&self, node: NodeId, shown: Start) -> Result<(), Refused> {
         check(&self.shared.view.load(), node, shown)?;
         let mut met = self.met.lock().unwrap_or_else(PoisonError::into_inner);
@@ -64,7 +65,7 @@ impl NewestSeen {
         Ok(())
     }
 
-    /// A node said to this one, the leader of a term, that it has the log on its disk up to there.
+    /// Records that a node acknowledged the log up to `position` to this node, the leader of `term`.
     pub(crate) fn acknowledged(&self, node: NodeId, term: u64, position: u64) {
         let mut met = self.met.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = met.get_mut(&node) {
@@ -72,7 +73,7 @@ impl NewestSeen {
         }
     }
 
-    /// Whether a node may join: it must not be one that was removed.
+    /// Rejects a node that was removed.
     pub(crate) fn may_join(&self, node: NodeId) -> Result<(), Refused> {
         check_removed(&self.shared.view.load(), node)
     }
@@ -93,7 +94,7 @@ fn check(view: &State, node: NodeId, shown: Start) -> Result<(), Refused> {
     let fine = if shown.incarnation > mark.incarnation {
         shown.term >= mark.term && shown.position >= mark.position
     } else {
-        // It must be the very process that said it: a restored directory can come to the same incarnation once more.
+        // Require the same process that wrote the mark: a restored directory can reach the same incarnation again.
         shown.process == mark.process
     };
     if fine { Ok(()) } else { Err(behind(node, shown, (mark.term, mark.position))) }
@@ -180,13 +181,13 @@ mod tests {
         assert_eq!(
             newest_seen.meet(NODE, start(1, 4, 10)),
             Ok(()),
-            "one more connection of the same process"
+            "another connection from the same process"
         );
         for shown in [start(2, 5, 39), start(2, 4, 40)] {
             let behind = Refused::Behind { node: NODE, shown: (shown.term, shown.position), seen: (5, 40) };
             assert_eq!(newest_seen.meet(NODE, shown), Err(behind));
         }
         assert_eq!(newest_seen.meet(NODE, start(2, 5, 40)), Ok(()));
-        assert_eq!(newest_seen.meet(NODE, start(3, 6, 30)), Ok(()), "a later leader had less");
+        assert_eq!(newest_seen.meet(NODE, start(3, 6, 30)), Ok(()), "a later leader had a shorter log");
     }
 }

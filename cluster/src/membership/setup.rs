@@ -1,4 +1,4 @@
-//! Preparing a data directory: as a cluster's first node, or as one more.
+//! Prepares a data directory, for the first node of a cluster or for a joining node.
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::fs::PermissionsExt;
@@ -17,70 +17,70 @@ use crate::security::secrets::NodeSecrets;
 use crate::security::tls::{Authority, CertificateError, Request, connect_pinned};
 use crate::storage::segment::SegmentError;
 
-/// What `init` made.
+/// The result of [`init`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Initialised {
     /// The new cluster.
     pub cluster_id: ClusterId,
     /// Its first node.
     pub node_id: NodeId,
-    /// Whether a copy of the directory will be told from it; not every file system gives what it takes.
+    /// Whether copies of the directory can be detected. This needs a file system with birth times.
     pub tells_copies: bool,
 }
 
 /// Why a directory could not be prepared.
 #[derive(Debug, thiserror::Error)]
 pub enum InitError {
-    /// There is a node in it already.
+    /// The directory already holds a node.
     #[error("{0} is not empty: it holds a node already")]
     Exists(String),
-    /// Something is in it that would be in the way, or be lost.
+    /// The directory holds other files, which could conflict or be lost.
     #[error("{0} is not empty")]
     NotEmpty(String),
-    /// Another process prepares it at this moment, or runs its node.
+    /// Another process is preparing the directory or running its node.
     #[error("{0} is in use by another process")]
     InUse(String),
-    /// The file system refused.
+    /// A file operation failed.
     #[error("{path}: {source}")]
     Io {
-        /// Where.
+        /// The data directory.
         path: String,
-        /// Why.
+        /// The cause.
         source: std::io::Error,
     },
-    /// The CA or a certificate could not be made.
+    /// The CA or a certificate could not be created.
     #[error("{0}")]
     Certificate(String),
 }
 
-/// What `join` made.
+/// The result of [`join`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Joined {
     /// The cluster.
     pub cluster_id: ClusterId,
     /// The new node.
     pub node_id: NodeId,
-    /// What it will do.
+    /// The role that the invitation granted.
     pub role: Role,
-    /// Whether a copy of the directory will be told from it.
+    /// Whether copies of the directory can be detected.
     pub tells_copies: bool,
 }
 
 /// Why a node could not join.
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
-    /// The data directory.
+    /// The data directory could not be prepared.
     #[error(transparent)]
     Directory(#[from] InitError),
     /// Not a join token.
     #[error("this is not a join token")]
     BadToken,
-    /// The inviting node could not be reached, or it is not of the token's cluster.
+    /// The inviting node is unreachable, or does not belong to the token's cluster.
     #[error("the inviting node at {address}: {why}{}", also_late(*.late))]
     Unreachable {
-        /// Where.
+        /// The last address tried.
         address: String,
-        /// Why.
+        /// The cause.
         why: String,
         /// By this machine's clock the token has expired.
         late: bool,
@@ -94,12 +94,12 @@ fn also_late(late: bool) -> &'static str {
     if late { " (by this machine's clock the token has expired, too)" } else { "" }
 }
 
-/// Prepares `data` as the first node of a new cluster, offline. Its name, site and addresses are given at its start.
+/// Prepares `data` as the first node of a new cluster, offline. The node gets its name, site and addresses at startup.
 pub fn init(data: &Path) -> Result<Initialised, InitError> {
     init_with(data, || Ok(()))
 }
 
-/// The same, with what `more` puts into the directory. Nothing is left of it when that fails.
+/// Like [`init`], but `more` may add files to the directory. On failure, everything written is removed.
 pub fn init_with(data: &Path, more: impl FnOnce() -> std::io::Result<()>) -> Result<Initialised, InitError> {
     let _lock = claim(data)?;
     let made = || {
@@ -110,8 +110,8 @@ pub fn init_with(data: &Path, more: impl FnOnce() -> std::io::Result<()>) -> Res
     made().inspect_err(|_| undo(data))
 }
 
-/// Writes the secrets of a new cluster's first node, with these cluster keys, oldest first; gives its identity, which is not
-/// written yet: until then the directory holds no node.
+/// Writes the secrets of a new cluster's first node, with the given cluster keys, oldest first. Returns the identity
+/// without writing it, so the directory holds no node yet.
 pub(crate) fn secrets_of_first(data: &Path, keys: Vec<Key>) -> Result<Identity, InitError> {
     let cluster = ClusterId(number(&random_bytes(data)?));
     let node = node_id(data)?;
@@ -134,15 +134,15 @@ pub(crate) fn secrets_of_first(data: &Path, keys: Vec<Key>) -> Result<Identity, 
     })
 }
 
-/// Writes the identity: from now on the directory holds a node.
+/// Writes the identity, after which the directory holds a node.
 pub(crate) fn finish(data: &Path, identity: &Identity) -> Result<Initialised, InitError> {
     let copies = identity.store(data).map_err(|e| refused(data, e))?;
     let (cluster_id, node_id) = (identity.cluster, identity.node);
     Ok(Initialised { cluster_id, node_id, tells_copies: copies == Copies::Told })
 }
 
-/// Prepares `data` as a further node that will be called `name`: asks the node that made `token`. The node becomes learner
-/// and then voter by itself once it runs.
+/// Prepares `data` as an additional node called `name`, by contacting the node that issued `token`. Once started, the
+/// node becomes a learner and then a voter automatically.
 pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinError> {
     let token = JoinToken::parse(token).ok_or(JoinError::BadToken)?;
     let _lock = claim(data)?;
@@ -167,7 +167,7 @@ pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinEr
     Ok(Joined { cluster_id: identity.cluster, node_id: node, role: identity.role, tells_copies })
 }
 
-/// Asks at the token's addresses until one answers, even with a refusal.
+/// Tries the token's addresses in order until one answers. A refusal counts as an answer.
 async fn ask_in_turn(
     token: &JoinToken,
     joining: (NodeId, &str),
@@ -211,12 +211,12 @@ async fn ask(
         Ok(Ok(grant)) => Ok(grant),
         Ok(Err(HandshakeError::Refused(why))) => Err(JoinError::Refused(why.to_string())),
         Ok(Err(other)) => Err(unreachable(other.to_string())),
-        Err(_) => Err(unreachable("no answer in time".into())),
+        Err(_) => Err(unreachable("timed out".into())),
     }
 }
 
-/// Takes away what a preparation made that came to nothing, in a directory that was [claimed](claim) before; the lock last,
-/// for with it the directory is anybody's.
+/// Removes the files of a failed preparation from a [claimed](claim) directory. The lock file goes last, because
+/// another process may then claim the directory.
 pub(crate) fn undo(data: &Path) {
     let entries = std::fs::read_dir(data).into_iter().flatten().flatten();
     let made = entries.filter(|entry| !is_of_nobody(&entry.file_name())).map(|entry| entry.path());
@@ -224,12 +224,12 @@ pub(crate) fn undo(data: &Path) {
         let removed =
             if path.is_dir() { std::fs::remove_dir_all(&path) } else { std::fs::remove_file(&path) };
         if let Err(error) = removed {
-            tracing::warn!(path = %path.display(), %error, "something of the failed preparation is left");
+            tracing::warn!(path = %path.display(), %error, "cannot clean up after the failed preparation");
         }
     }
 }
 
-/// Makes the directory if it is not there, and holds it against other processes; refuses one with anything in it.
+/// Creates the directory if necessary, and locks it. Refuses a directory that is not empty.
 pub(crate) fn claim(data: &Path) -> Result<DirectoryLock, InitError> {
     let name = || data.display().to_string();
     let io = |source| InitError::Io { path: name(), source };
@@ -237,7 +237,7 @@ pub(crate) fn claim(data: &Path) -> Result<DirectoryLock, InitError> {
     let names = || -> std::io::Result<Vec<_>> {
         std::fs::read_dir(data)?.map(|entry| entry.map(|entry| entry.file_name())).collect()
     };
-    // Nothing is changed in a directory that is not ours to take, not even by a lock.
+    // Check first, so that a directory in use is not changed, not even by a lock file.
     refuse_used(data, &names().map_err(io)?)?;
     std::fs::set_permissions(data, std::fs::Permissions::from_mode(0o700)).map_err(io)?;
     let lock = DirectoryLock::take(data).map_err(|e| refused(data, e))?;
@@ -258,7 +258,7 @@ fn refuse_used(data: &Path, names: &[OsString]) -> Result<(), InitError> {
     }
 }
 
-/// A lock alone is what an attempt left behind that was refused, and a disk of its own begins with `lost+found`.
+/// Entries that an empty directory may have: the lock file of a refused attempt, and the `lost+found` of a new disk.
 pub(crate) fn is_of_nobody(name: &OsStr) -> bool {
     name == LOCK || name == "lost+found"
 }
@@ -271,7 +271,7 @@ fn number(bytes: &[u8; 32]) -> u128 {
     bytes.first_chunk().map_or(0, |bytes| u128::from_le_bytes(*bytes))
 }
 
-/// Never 0: that is the id of nobody.
+/// Never 0, which means "no node".
 fn node_id(data: &Path) -> Result<NodeId, InitError> {
     let drawn = random_number();
     let number = drawn.map_err(|source| InitError::Io { path: data.display().to_string(), source })?;
@@ -340,7 +340,7 @@ mod tests {
         std::fs::write(dir.path().join("notes"), "mine").unwrap();
         assert!(matches!(init(dir.path()), Err(InitError::NotEmpty(_))));
         assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
-        // What a refused attempt left is in nobody's way.
+        // The lock file of a refused attempt does not block `init`.
         std::fs::rename(dir.path().join("notes"), dir.path().join(LOCK)).unwrap();
         init(dir.path()).unwrap();
     }

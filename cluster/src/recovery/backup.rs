@@ -1,8 +1,10 @@
-//! A backup of the whole cluster, taken from any node while it runs; and a new cluster made of one.
+//! Takes an online backup of the whole cluster from any node, and restores one as a new cluster.
 //!
-//! It holds the state as of one log position, the archive up to it, prompts and messages, and the cluster keys that secrets in the state are
-//! sealed by; all of it sealed by a passphrase ([`seal`]). A restored cluster has another id and another CA: nodes and certificates of
-//! the old one mean nothing to it, so that both may live. It has the old one's cluster keys, for what they seal.
+//! A backup holds the state at one log position, the archive up to that position, prompts and messages, and the cluster
+//! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]).
+//!
+//! A restored cluster gets a new id and a new CA. It rejects the old cluster's nodes and certificates, so both clusters
+//! can run. It keeps the old cluster keys, to decrypt the secrets.
 
 mod encryption;
 mod format0;
@@ -37,7 +39,7 @@ use crate::storage::files::Files;
 use crate::version::{is_newer, is_newer_snapshot, newest, read_stored};
 use encryption::{OpenError, Opener, Sealer};
 
-/// What a backup is of.
+/// The header of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct BackupHead {
     /// The cluster.
@@ -46,15 +48,15 @@ pub struct BackupHead {
     /// The log position of the state.
     #[n(2)]
     pub position: u64,
-    /// Cluster time there.
+    /// The cluster time at that position.
     #[n(3)]
     pub time: ClusterTime,
-    /// How many CDRs, events, audit records and ledger entries there are.
+    /// The numbers of CDRs, events, audit records and ledger entries.
     #[n(4)]
     pub records: Vec<u64>,
 }
 
-/// What stands in a backup, in this order; each is a frame of its own.
+/// The parts of a backup, in file order. Each part is one frame.
 #[derive(Record)]
 enum Part {
     #[n(1)]
@@ -62,16 +64,16 @@ enum Part {
     /// Cluster keys, oldest first.
     #[n(2)]
     Keys(#[n(1)] Vec<Key>),
-    /// A piece of the encoded state.
+    /// A chunk of the encoded state.
     #[n(3)]
     State(#[n(1)] Vec<u8>),
     /// Records of a stream, in order.
     #[n(4)]
     Records(#[n(1)] Stream, #[n(2)] Vec<Vec<u8>>),
-    /// A piece of a file that the state refers to; with the last one it is whole.
+    /// A chunk of a file that the state refers to. The flag marks the last chunk.
     #[n(6)]
     File(#[n(1)] FileHash, #[n(2)] Vec<u8>, #[n(3)] bool),
-    /// Nothing is missing: SHA-256 of the state.
+    /// Marks the backup as complete. Holds the SHA-256 of the state.
     #[n(5)]
     End(#[n(1)] [u8; 32]),
 }
@@ -79,30 +81,30 @@ enum Part {
 /// Why a backup could not be taken.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// It could not be written.
+    /// Writing the backup failed.
     #[error(transparent)]
     Io(#[from] io::Error),
     /// The archive could not be read.
-    #[error("the archive: {0}")]
+    #[error("cannot read the archive: {0}")]
     Archive(String),
-    /// A prompt or a message is not here yet.
-    #[error("the file {0} is not at this node yet: try again in a moment, or at another node")]
+    /// A prompt or message has not been replicated to this node yet.
+    #[error("this node does not have the file {0} yet: try again shortly, or on another node")]
     File(FileHash),
 }
 
 /// Why a backup was not restored.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
-    /// The data directory.
+    /// The data directory could not be prepared.
     #[error(transparent)]
     Directory(#[from] InitError),
-    /// The file can't be opened: no backup, another passphrase, changed, cut off.
+    /// Decryption failed: the file is not a backup, is modified or truncated, or the passphrase is wrong.
     #[error("{0}")]
     Sealed(String),
-    /// It can't be read.
+    /// Reading or writing failed.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// What is in it doesn't fit together.
+    /// The content is inconsistent.
     #[error("the backup is damaged: {0}")]
     Damaged(String),
     /// Only a later release can read it.
@@ -121,7 +123,7 @@ pub struct Restored {
     pub is_migrated: bool,
 }
 
-/// Bytes of the state, or of records, in one part.
+/// The bytes of state, records or file content in one part.
 const PART_BYTES: usize = 512 * 1024;
 
 impl Node {
@@ -170,7 +172,7 @@ impl Node {
             let found = self.archive.shared.stored_from(stream, seq, PART_BYTES);
             let found = found.map_err(|e| BackupError::Archive(e.to_string()))?;
             if found.is_empty() {
-                return Err(BackupError::Archive(format!("{stream:?} end at {seq}, and {count} were made")));
+                return Err(BackupError::Archive(format!("{stream:?} has only {seq} of {count} records")));
             }
             let wanted = usize::try_from(count - seq).unwrap_or(usize::MAX);
             let records: Vec<Vec<u8>> = found.into_iter().take(wanted).map(|stored| stored.0).collect();
@@ -181,7 +183,7 @@ impl Node {
     }
 }
 
-/// Puts the state piece by piece: it is never in memory a second time as bytes. Its SHA-256.
+/// Streams the state in chunks, so that its encoding is never fully in memory. Returns its SHA-256.
 fn put_state(to: &mut impl Write, state: &State) -> io::Result<[u8; 32]> {
     let mut pieces = Pieces { to, hash: Sha256::new() };
     let mut buffered = BufWriter::with_capacity(PART_BYTES, &mut pieces);
@@ -191,7 +193,7 @@ fn put_state(to: &mut impl Write, state: &State) -> io::Result<[u8; 32]> {
     Ok(pieces.hash.finalize().into())
 }
 
-/// Each write becomes a part.
+/// Turns each write into a [`BackupPart::State`].
 struct Pieces<'a, W> {
     to: &'a mut W,
     hash: Sha256,
@@ -217,16 +219,16 @@ fn put(to: &mut impl Write, part: &Part) -> io::Result<()> {
     to.write_all(&bytes)
 }
 
-/// Prepares `data` as the first node of a new cluster with the state and archive of a backup, offline. Its calls are ended, its
-/// phones must register again, its tokens hold.
+/// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
+/// register again, and API tokens stay valid.
 pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<Restored, RestoreError> {
     let opener = Opener::new(from, passphrase).map_err(sealed)?;
     let mut parts = Parts { opener, waiting: Vec::new(), migration: None };
-    let Part::Head(head) = parts.first()? else { return Err(damaged("it begins without a head")) };
+    let Part::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
     let Part::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
     let _lock = crate::membership::setup::claim(data)?;
     match fill(data, &mut parts, keys, &head).await {
-        // The identity comes last: a half restored directory holds no node.
+        // The identity is written last, so that a partly restored directory holds no node.
         Ok(identity) => {
             let node = crate::membership::setup::finish(data, &identity)?;
             Ok(Restored { node, head, is_migrated: parts.migration.is_some() })
@@ -264,17 +266,17 @@ async fn fill(
                     Err(newer @ RestoreError::Newer(_)) if parts.migration.is_none() => newer,
                     _ => damaged(&e),
                 })?;
-                // No more waits in memory than this part.
+                // Sync, so that at most one part is buffered in memory.
                 archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
             }
             Part::File(hash, piece, is_whole) => {
                 file.extend(piece);
                 if is_whole && files.write(&std::mem::take(&mut file))? != hash {
-                    return Err(damaged("a file is not what it was"));
+                    return Err(damaged("a file does not match its hash"));
                 }
             }
             Part::End(checksum) => break checksum,
-            Part::Head(_) | Part::Keys(_) => return Err(damaged("a part stands where it can't")),
+            Part::Head(_) | Part::Keys(_) => return Err(damaged("a part is out of order")),
         }
     };
     if !parts.is_at_end()? {
@@ -290,7 +292,7 @@ async fn fill(
     let is_whole =
         |stream: &Stream| state.streams.get(stream).copied().unwrap_or_default() == archive.head(*stream);
     if state.position != head.position || !STREAMS.iter().all(is_whole) {
-        return Err(damaged("state and archive are not of the same position"));
+        return Err(damaged("the state and the archive are at different positions"));
     }
     store_names(data, &state, &archive)?;
     let position = head.position + 1;
@@ -317,10 +319,10 @@ fn store_names(data: &Path, state: &State, archive: &ArchiveStore) -> io::Result
     names::Cache::new(archive.head(Stream::Events).count, &known).store(data).map_err(io::Error::other)
 }
 
-/// Takes every node of the old cluster out of its state: their calls end, their bindings go.
+/// A batch that removes every node of the old cluster, which ends their calls and deletes their bindings.
 fn without_nodes(state: &State, me: NodeId) -> Batch {
     let remove = |(seq, node): (u64, &NodeId)| Proposal {
-        // Before this node's first start, whose incarnation is 1.
+        // Incarnation 0 precedes this node's first start.
         origin: Origin { node: me, incarnation: Incarnation(0), seq, low_water: 0 },
         principal: Principal::Node(me),
         idempotency: None,
@@ -329,7 +331,7 @@ fn without_nodes(state: &State, me: NodeId) -> Batch {
     Batch { stamp: state.time, proposals: (1..).zip(state.nodes.records.keys()).map(remove).collect() }
 }
 
-/// A snapshot's head in which this node is all there is.
+/// Snapshot metadata with this node as the only member.
 fn alone(node: NodeId, position: u64) -> SnapshotMeta {
     let log_id = LogId::new(RaftLeaderId::new(1, node.0), position);
     let members = Membership::new_with_defaults(vec![[node.0].into()], []);
@@ -337,7 +339,7 @@ fn alone(node: NodeId, position: u64) -> SnapshotMeta {
     SnapshotMeta { last_log_id: Some(log_id), last_membership: StoredMembership::new(Some(log_id), members) }
 }
 
-/// The parts of an opened backup.
+/// Reads the parts of a backup.
 struct Parts<R> {
     opener: Opener<R>,
     waiting: Vec<u8>,
@@ -385,7 +387,7 @@ impl<R: Read> Parts<R> {
         while self.waiting.len() < count {
             match self.opener.next().map_err(sealed)? {
                 Some(piece) => self.waiting.extend(piece),
-                None => return Err(damaged("it ends early")),
+                None => return Err(damaged("it is truncated")),
             }
         }
         let rest = self.waiting.split_off(count);

@@ -1,8 +1,9 @@
-//! The last resort when a majority of voters is lost for good: an offline rewrite that makes a survivor a cluster of its own.
+//! The last resort when a majority of voters is permanently lost: an offline rewrite that makes one survivor a
+//! single-node cluster. See `deploy/runbooks/quorum-lost.md`.
 //!
-//! Whatever the lost ones acknowledged and this node has not heard of is gone. The generation rises, so that a lost node that
-//! comes back after all meets a higher one and stops; a fork id is drawn, so that two survivors that are forced apart never
-//! mix ([`crate::membership::lost`]); see `deploy/runbooks/quorum-lost.md`.
+//! Entries that the lost nodes acknowledged but the survivor never received are lost. The generation is incremented, so
+//! that a lost node that returns sees a higher one and exits. A random fork id keeps two separately forced survivors
+//! from ever merging ([`crate::membership::lost`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -25,18 +26,18 @@ use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
 use crate::storage::segment::SegmentError;
 
-/// What a stopped node's data directory holds.
+/// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remains {
     /// Its cluster.
     pub cluster_id: ClusterId,
-    /// Of the cluster, as this node knows it.
+    /// The cluster's generation, as known to this node.
     pub generation: u64,
     /// The node's name.
     pub name: String,
-    /// The other voters, by name.
+    /// The other voters, sorted by name.
     pub others: Vec<Other>,
-    /// The last position of its log. What was acknowledged beyond it is lost with the others.
+    /// The last position in its Raft log. Later entries are lost with the other voters.
     pub last_log: u64,
     /// Cluster time at that position.
     pub last_time: ClusterTime,
@@ -47,16 +48,16 @@ pub struct Remains {
 pub struct Other {
     /// Its name, or its id if the state has none.
     pub name: String,
-    /// Where it listens for nodes.
+    /// Its cluster address.
     pub address: String,
 }
 
-/// What a survivor has become.
+/// The result of [`force_quorum`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Forced {
-    /// Of the cluster that it is now.
+    /// The cluster's new generation.
     pub generation: u64,
-    /// Which one of that generation.
+    /// The new fork id.
     pub fork: String,
 }
 
@@ -66,22 +67,22 @@ pub enum RescueError {
     /// The directory can't be used.
     #[error(transparent)]
     Directory(#[from] StartError),
-    /// Whoever never voted may lack what was acknowledged.
-    #[error("{0} is no voter of its cluster: it can't stand in for a majority")]
+    /// The node is not a voter, so it may lack acknowledged entries.
+    #[error("{0} is not a voter: a quorum can be forced only on a voter")]
     NoVoter(String),
-    /// A name that is no voter's.
+    /// A name given as lost is not that of another voter.
     #[error("no voter is named {name}; the others are {}", others.join(", "))]
     NoSuchVoter {
-        /// As given.
+        /// The name as given.
         name: String,
-        /// The names there are.
+        /// The names of the other voters.
         others: Vec<String>,
     },
-    /// A voter that was not named.
-    #[error("{0} votes and was not named as lost: a cluster can be forced only out of one survivor")]
+    /// A voter was not declared lost.
+    #[error("{0} votes and was not named as lost: a forced quorum has exactly one survivor")]
     NotNamed(String),
-    /// A voter that was named, but lives.
-    #[error("{name} takes connections at {address}: it is not lost")]
+    /// A voter that was declared lost is running.
+    #[error("{name} accepts connections at {address}: it is not lost")]
     Alive {
         /// Its name.
         name: String,
@@ -90,10 +91,10 @@ pub enum RescueError {
     },
 }
 
-/// How long a lost node is given to answer.
+/// How long a lost node has to accept a connection.
 const ALIVE_WAIT: Duration = Duration::from_secs(2);
 
-/// Looks into a stopped node's data directory.
+/// Inspects a stopped node's data directory.
 pub async fn examine(data: &Path) -> Result<Remains, RescueError> {
     let rescue = Rescue::open(data).await?;
     let remains = rescue.remains();
@@ -101,8 +102,8 @@ pub async fn examine(data: &Path) -> Result<Remains, RescueError> {
     Ok(remains)
 }
 
-/// Makes a stopped node the only voter of its cluster, under the next generation. Every other voter must be named as lost,
-/// and must not answer.
+/// Makes a stopped node the only voter of its cluster, in the next generation. `lost` must name every other voter, and
+/// none of them may be reachable.
 pub async fn force_quorum(data: &Path, lost: &[String]) -> Result<Forced, RescueError> {
     if crate::security::secrets::was_removed(data) {
         return Err(StartError::Removed(data.display().to_string()).into());
@@ -118,13 +119,13 @@ pub async fn force_quorum(data: &Path, lost: &[String]) -> Result<Forced, Rescue
     forced
 }
 
-/// A stopped node's directory, or a copy of it, opened without its cluster.
+/// A stopped node's data directory, or a copy of it, opened offline.
 pub(crate) struct Rescue {
     pub(crate) identity: Identity,
     state: State,
     membership: Membership<u64, BasicNode>,
     last: LogId,
-    /// What the entries of its log make for the archive.
+    /// The archive records produced by replaying its Raft log.
     pub(crate) made: Vec<Archived>,
     pub(crate) log: Log,
     _lock: DirectoryLock,
@@ -165,7 +166,7 @@ impl Rescue {
             applied = Some(entry.log_id);
         }
         let last =
-            applied.ok_or_else(|| StartError::Damaged("the log is empty: this node knows nothing".into()))?;
+            applied.ok_or_else(|| StartError::Damaged("the Raft log is empty: there is no state to recover".into()))?;
         Ok(Rescue { identity, state, membership, last, made, log, _lock: lock })
     }
 
@@ -173,7 +174,7 @@ impl Rescue {
         self.state.nodes.records.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
     }
 
-    /// All voters but this node: who is lost when the quorum is forced.
+    /// All voters except this node. They are declared lost when the quorum is forced.
     fn lost(&self) -> Vec<Lost> {
         let ids = self.membership.voter_ids().map(NodeId).filter(|id| *id != self.identity.node);
         let address =
@@ -182,7 +183,7 @@ impl Rescue {
             .collect()
     }
 
-    /// And those of earlier times that did not come back.
+    /// [`OfflineNode::lost`], plus the voters declared lost earlier that have not returned.
     fn all_lost(&self) -> Vec<Lost> {
         let is_back = |old: &Lost| self.membership.get_node(&old.node.0).is_some();
         let earlier = self.identity.lost.iter().filter(|old| !is_back(old)).cloned();
@@ -229,7 +230,8 @@ impl Rescue {
         Ok(())
     }
 
-    /// The generation first: stopped in between, the node has no quorum, and this can be done again.
+    /// Writes the generation first. If the command is interrupted, the node still has no quorum, and the command can be
+    /// repeated.
     async fn rewrite(&mut self, data: &Path) -> Result<Forced, StartError> {
         let identity = Identity {
             generation: self.identity.generation + 1,
@@ -255,7 +257,7 @@ impl Rescue {
     }
 }
 
-/// Never 0: that is the fork of whoever was never forced.
+/// Never 0, which means that no quorum was forced.
 fn drawn(data: &Path) -> Result<Fork, StartError> {
     let io = |source| StartError::Io { path: data.display().to_string(), source };
     Ok(Fork(random_number().map_err(io)?.max(1)))

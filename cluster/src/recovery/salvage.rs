@@ -1,6 +1,6 @@
-//! What a lost node's data directory knows that the cluster may not: its CDRs.
+//! Recovers CDRs that the cluster may lack from a lost node's data directory.
 //!
-//! Those in its archive, and those that the entries of its log make which it had not yet written there when it died.
+//! These are the CDRs in its archive, plus those that its Raft log produces but that it had not yet archived.
 
 use std::path::Path;
 
@@ -15,12 +15,12 @@ use crate::recovery::force_quorum::Rescue;
 use crate::storage::archive::store::ArchiveStore;
 use crate::version::read_stored;
 
-/// What was found.
+/// The result of [`salvage`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Salvaged {
     /// The node's cluster.
     pub cluster_id: ClusterId,
-    /// And its generation.
+    /// That cluster's generation.
     pub generation: u64,
     /// All its CDRs, oldest first.
     pub cdrs: Vec<Cdr>,
@@ -29,8 +29,9 @@ pub struct Salvaged {
 /// Bytes read at once.
 const PIECE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Reads the CDRs of a stopped node's data directory. It is opened as the node would open it: locked, torn tails cut, marks
-/// written, the index made up. So it has to be writable, or a copy; what was acknowledged stays in it.
+/// Reads the CDRs in a stopped node's data directory. The directory is opened as the node would open it: this locks it,
+/// truncates torn tails, writes durable marks and updates the index. It must therefore be writable, and may be a copy.
+/// No acknowledged record is removed.
 pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
     let rescue = Rescue::open(data).await?;
     let damaged = |e: &dyn std::fmt::Display| StartError::Damaged(e.to_string());
@@ -45,7 +46,7 @@ pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
         let found =
             archive.reader().shared.stored_from(Stream::Cdrs, seq, PIECE_BYTES).map_err(|e| damaged(&e))?;
         if found.is_empty() {
-            return Err(StartError::Damaged(format!("CDR {seq} of {count} is not there")));
+            return Err(StartError::Damaged(format!("CDR {seq} of {count} is missing")));
         }
         seq += found.len() as u64;
         for stored in found {
@@ -60,12 +61,12 @@ pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
     Ok(Salvaged { cluster_id: rescue.identity.cluster, generation: rescue.identity.generation, cdrs })
 }
 
-/// A CDR as text, for the way to another cluster.
+/// Encodes a CDR as text, for import into another cluster.
 pub fn cdr_to_text(cdr: &Cdr) -> String {
     to_hex(&encode(cdr))
 }
 
-/// A CDR of its text; `None` when it is none.
+/// Decodes the output of [`cdr_to_text`]. `None` if the text is invalid.
 pub fn cdr_of_text(text: &str) -> Option<Cdr> {
     read_stored(&from_hex(text)?).ok()
 }

@@ -1,6 +1,6 @@
-//! What a node finds when it looks at itself and its peers: for `tandem doctor`.
+//! The checks that a node runs on itself and its peers for `tandem doctor`.
 //!
-//! Measuring is apart from judging: what makes a finding bad is plain functions.
+//! Measurement is separate from evaluation, so the thresholds are in pure functions.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -17,44 +17,44 @@ use crate::membership::identity::Fork;
 use crate::node::{Measured, Node};
 use crate::version;
 
-/// How bad it is.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Level {
-    /// As it should be.
+    /// No problem.
     Ok,
-    /// It works, but not for long or not well.
+    /// Degraded, or likely to fail soon.
     Warning,
-    /// It does not work, or will not survive the next fault.
+    /// Broken, or unable to survive the next fault.
     Failure,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// What was looked at: `clock`, `disk flush`, `quorum`, ...
+    /// The name of the check: `clock`, `disk flush`, `quorum`, ...
     pub check: String,
-    /// How bad it is.
+    /// The severity.
     pub level: Level,
-    /// What was found.
+    /// The observation.
     pub what: String,
-    /// What to do about it; empty when nothing is to be done.
+    /// The remedy. Empty if no action is needed.
     pub todo: String,
 }
 
 impl Finding {
-    /// All is well.
+    /// A check that passed.
     pub fn ok(check: &str, what: impl Into<String>) -> Finding {
         Finding { check: check.into(), level: Level::Ok, what: what.into(), todo: String::new() }
     }
 
-    /// Something is to be done.
+    /// A problem and its remedy.
     pub fn bad(check: &str, level: Level, what: impl Into<String>, todo: impl Into<String>) -> Finding {
         Finding { check: check.into(), level, what: what.into(), todo: todo.into() }
     }
 }
 
-/// What other parts of the node have found wrong, by their checks.
+/// Problems reported by other parts of the node, by check name.
 #[derive(Debug, Default)]
 pub(crate) struct Warnings(Mutex<BTreeMap<&'static str, Finding>>);
 
@@ -73,23 +73,23 @@ impl Warnings {
     }
 }
 
-/// Clocks within this of each other are as good as NTP makes them on a bad day.
+/// The clock skew that NTP should stay within, even in poor conditions.
 const CLOCK_GOOD_MS: u64 = 500;
-/// Beyond this a node's clock is not believed when cluster time is stepped.
+/// Beyond this skew, a node's clock is not trusted when cluster time is stepped.
 const CLOCK_BAD_MS: u64 = 2_000;
 const FLUSH_GOOD: Duration = Duration::from_millis(20);
-/// A flush this long fills the time in which 99 of 100 commands should be committed.
+/// A flush this slow uses up the whole p99 target for commit latency.
 const FLUSH_BAD: Duration = Duration::from_millis(250);
-/// So much of a disk should be free: a share in percent, or so many bytes of a large one.
+/// Free space is sufficient at this percentage of the disk, or at `FREE_GOOD_BYTES` on a large disk.
 const FREE_GOOD_PERCENT: u64 = 10;
 const FREE_GOOD_BYTES: u64 = 16 * 1024 * 1024 * 1024;
-/// With less, the node may not get through the day.
+/// With less, the disk may fill up within a day.
 const FREE_BAD_BYTES: u64 = 512 * 1024 * 1024;
-/// Each call takes two sockets and each TCP phone one.
+/// Each call uses two sockets, and each TCP phone one.
 const FILES_GOOD: u64 = 65_536;
 
 impl Node {
-    /// See `Cluster::checkup`.
+    /// See `Cluster::doctor`.
     pub(crate) async fn checkup(&self) -> Vec<Finding> {
         let view = self.shared.view.load_full();
         let peers: Vec<NodeRecord> =
@@ -107,7 +107,7 @@ impl Node {
         found.push(carriers(&view));
         found.extend(self.warnings.all());
         found.extend(self.shared.refused().map(|why| {
-            let todo = "the node asks again by itself: see deploy/runbooks/node-lost.md, step 4";
+            let todo = "the node retries automatically: see deploy/runbooks/node-lost.md, step 4";
             Finding::bad("membership", Level::Failure, format!("the cluster refuses this node: {why}"), todo)
         }));
         found.extend(forks(self.identity.generation, self.identity.fork, &self.other_forks()));
@@ -127,12 +127,12 @@ impl Node {
     fn lease_finding(&self) -> Finding {
         let lease = self.lease();
         match lease.holds() {
-            true => Finding::ok("lease", format!("holds for {} ms more", lease.remaining().as_millis())),
+            true => Finding::ok("lease", format!("valid for {} ms", lease.remaining().as_millis())),
             false => Finding::bad(
                 "lease",
                 Level::Failure,
-                "this node holds no lease: it answers new calls and registrations 503",
-                "a quorum must hear it: look at the other findings, and at the network between the nodes",
+                "this node holds no lease: it answers new calls and registrations with 503",
+                "the node must reach a quorum: check the other findings and the network between the nodes",
             ),
         }
     }
@@ -141,35 +141,35 @@ impl Node {
 fn quorum(stands: bool, leader: Option<&str>, any_one: bool) -> Finding {
     match (stands, leader) {
         (true, Some(leader)) if any_one => {
-            Finding::ok("quorum", format!("stands, {leader} leads, any one node may go"))
+            Finding::ok("quorum", format!("{leader} is leader; any one node may fail"))
         }
         (true, Some(leader)) => Finding::bad(
             "quorum",
             Level::Warning,
-            format!("stands, {leader} leads, but the next loss may stop the cluster"),
+            format!("{leader} is leader, but the next loss may stop the cluster"),
             "bring the missing voters back, or add one: `tandem cluster status`, deploy/runbooks/node-lost.md",
         ),
         _ => Finding::bad(
             "quorum",
             Level::Failure,
-            "no leader has a majority of voters with it: nothing new is taken",
+            "no leader has a quorum: new calls and registrations are refused",
             "start the nodes that are down, never on an empty data directory: deploy/runbooks/node-lost.md",
         ),
     }
 }
 
-/// Nothing where no quorum was forced.
+/// `None` if no quorum was forced and no other fork is running.
 fn forks(generation: u64, own: Fork, others: &[(String, Fork)]) -> Option<Finding> {
     let (check, here) = ("forks", format!("generation {generation}, fork {own}"));
     let named: Vec<String> = others.iter().map(|(name, fork)| format!("{name} (fork {fork})")).collect();
     if others.is_empty() {
-        return (own != Fork::default()).then(|| Finding::ok(check, format!("{here}; no other was met")));
+        return (own != Fork::default()).then(|| Finding::ok(check, format!("{here}; no other fork seen")));
     }
     Some(Finding::bad(
         check,
         Level::Failure,
-        format!("{here}; {} is another cluster of the same name", named.join(", ")),
-        "two survivors were forced apart, and both act: switch one off for good, deploy/runbooks/quorum-lost.md",
+        format!("{here}; {} runs as a separate cluster", named.join(", ")),
+        "two survivors were forced apart: shut one down permanently; see deploy/runbooks/quorum-lost.md",
     ))
 }
 
@@ -184,7 +184,7 @@ fn reach(peer: &NodeRecord, answer: Option<&Measured>) -> Finding {
             &check,
             Level::Failure,
             format!("{} does not answer", peer.cluster_address),
-            "is the node running, and does a firewall let TCP through to this port?",
+            "is the node running, and does the firewall allow TCP to this port?",
         ),
     }
 }
@@ -200,9 +200,9 @@ fn clock(peers: &[(String, i64)]) -> Finding {
         return Finding::ok("clock", "no peer to compare with");
     };
     let what = format!("{worst_ms} ms off {name}'s clock");
-    let todo = "run chrony or systemd-timesyncd on every node; billing goes by the leader's clock";
+    let todo = "run chrony or systemd-timesyncd on every node; billing uses the leader's clock";
     match worst_ms {
-        0..=CLOCK_GOOD_MS => Finding::ok("clock", format!("within {worst_ms} ms of every peer's")),
+        0..=CLOCK_GOOD_MS => Finding::ok("clock", format!("within {worst_ms} ms of every peer")),
         ms if ms <= CLOCK_BAD_MS => Finding::bad("clock", Level::Warning, what, todo),
         _ => Finding::bad("clock", Level::Failure, what, todo),
     }
@@ -215,7 +215,7 @@ fn cluster_time(cluster_ms: u64, wall_ms: u64) -> Finding {
             "cluster time",
             Level::Warning,
             format!("{ms} ms off this node's clock"),
-            "it is drawn towards the leader's clock slowly: see that all clocks are right, then wait",
+            "cluster time slews to the leader's clock: check all clocks, then wait",
         ),
     }
 }
@@ -228,36 +228,36 @@ fn versions(own: &str, answers: &[(&NodeRecord, Option<Measured>)], in_force: u1
         .map(|(name, version)| format!("{name} runs {version}"))
         .collect();
     if odd.is_empty() && in_force == version::newest() {
-        return Finding::ok("versions", format!("all run {own}, rules {in_force} are in force"));
+        return Finding::ok("versions", format!("all run {own}, state machine version {in_force} is active"));
     }
     let what = match odd.is_empty() {
-        true => format!("rules {in_force} are in force, this release has {}", version::newest()),
+        true => format!("state machine version {in_force} is active, this release has {}", version::newest()),
         false => format!("this node runs {own}, {}", odd.join(", ")),
     };
     Finding::bad(
         "versions",
         Level::Warning,
         what,
-        "finish the upgrade: newer rules come into force when every node has them",
+        "finish the upgrade: the new version is activated once every node supports it",
     )
 }
 
-/// Those that serve badly come after all others by themselves.
+/// Lists the trunks that were automatically demoted for poor quality.
 fn carriers(view: &State) -> Finding {
     let told = |(trunk, demotion): (&str, Demotion)| format!("{trunk} {}", demotion.why.words());
     let all: Vec<String> = view.demoted().map(told).collect();
     if all.is_empty() {
-        return Finding::ok("carriers", "none serves badly");
+        return Finding::ok("carriers", "no trunk is demoted");
     }
-    let todo = "other carriers come first meanwhile, and it is tried again by itself; ask the carrier";
+    let todo = "contact the carrier; other trunks are preferred until this one is retried automatically";
     Finding::bad("carriers", Level::Warning, all.join(", "), todo)
 }
 
-/// It renews by itself with a third of its time left, 30 days.
+/// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.
 fn certificate(until_s: u64, now_s: u64) -> Finding {
     let days = until_s.saturating_sub(now_s) / 86_400;
-    let what = format!("good for {days} more days");
-    let todo = "it should have renewed by itself: the log says why not; a witness needs a full node that can be reached";
+    let what = format!("valid for {days} more days");
+    let todo = "automatic renewal failed: see the node's log; a witness needs a reachable full node";
     match days {
         0..3 => Finding::bad("certificate", Level::Failure, what, todo),
         3..25 => Finding::bad("certificate", Level::Warning, what, todo),
@@ -278,18 +278,18 @@ async fn resolves(whose: &str, address: &str) -> Finding {
             &check,
             Level::Failure,
             format!("{address}: {error}"),
-            "look at /etc/resolv.conf and the DNS server",
+            "check /etc/resolv.conf and the DNS server",
         ),
         Err(_) => Finding::bad(
             &check,
             Level::Failure,
             format!("{address}: no answer in 3 s"),
-            "the DNS server does not answer: names must not be needed to start a node",
+            "the DNS server does not answer: a node must be able to start without DNS",
         ),
     }
 }
 
-/// Phones elsewhere can't reach a loopback address.
+/// Phones on other hosts cannot reach a loopback address.
 fn advertised(own: &NodeRecord, peers: &[NodeRecord]) -> Finding {
     let is_local = |address: &str| {
         address.starts_with("127.") || address.starts_with("localhost") || address.starts_with("[::1]")
@@ -299,19 +299,19 @@ fn advertised(own: &NodeRecord, peers: &[NodeRecord]) -> Finding {
         return Finding::bad(
             "sip.advertise",
             Level::Failure,
-            format!("phones are told {}, an address of this machine alone", own.sip_advertise),
-            "set sip.advertise to the address by which phones reach this node",
+            format!("the advertised address {} is a loopback address", own.sip_advertise),
+            "set sip.advertise to the address at which phones reach this node",
         );
     }
     Finding::ok("sip.advertise", own.sip_advertise.clone())
 }
 
-/// The times that small appends took to reach the disk.
+/// Measures the latency of several small synced appends.
 fn measure_flush(data: &Path) -> io::Result<Vec<Duration>> {
     const TIMES: usize = 9;
     let path = data.join("checkup.tmp");
     let mut file: File = OpenOptions::new().create(true).truncate(true).write(true).open(&path)?;
-    // At once: it needs no name, and another checkup may have taken it away already.
+    // Unlink at once: the file needs no name. A concurrent check may already have removed it.
     let _ = std::fs::remove_file(&path);
     let took = (0..TIMES).map(|_| {
         let begun = Instant::now();
@@ -326,7 +326,7 @@ fn flush(took: &io::Result<Vec<Duration>>) -> Finding {
     let mut took = match took {
         Ok(took) => took.clone(),
         Err(error) => {
-            let todo = "this node can't keep what it acknowledges: look at the disk";
+            let todo = "this node cannot write durably: check the disk";
             return Finding::bad("disk flush", Level::Failure, error.to_string(), todo);
         }
     };
@@ -334,7 +334,7 @@ fn flush(took: &io::Result<Vec<Duration>>) -> Finding {
     let median = took.get(took.len() / 2).copied().unwrap_or_default();
     let worst = took.last().copied().unwrap_or_default();
     let what = format!("{:.1} ms, at worst {:.1} ms", median.as_secs_f64() * 1e3, worst.as_secs_f64() * 1e3);
-    let todo = "every commit waits for it: use a disk with a write cache that survives power loss, alone for the data directory";
+    let todo = "every commit waits for a flush: use a dedicated disk with a power-loss-protected write cache";
     match median {
         good if good <= FLUSH_GOOD => Finding::ok("disk flush", what),
         slow if slow <= FLUSH_BAD => Finding::bad("disk flush", Level::Warning, what, todo),
@@ -352,7 +352,7 @@ fn space(data: &Path) -> Finding {
             "disk space",
             Level::Failure,
             error.to_string(),
-            "look at the disk of the data directory",
+            "check the disk of the data directory",
         ),
     }
 }
@@ -360,7 +360,7 @@ fn space(data: &Path) -> Finding {
 fn judged_space(free: u64, total: u64) -> Finding {
     let what = format!("{:.1} of {:.1} GB free", free as f64 / 1e9, total as f64 / 1e9);
     let todo =
-        "make room or enlarge the disk of the data directory: a node that can't write acknowledges nothing";
+        "free up space or enlarge the data directory's disk: a node that cannot write acknowledges nothing";
     if free < FREE_BAD_BYTES {
         return Finding::bad("disk space", Level::Failure, what, todo);
     }
@@ -370,7 +370,7 @@ fn judged_space(free: u64, total: u64) -> Finding {
     Finding::ok("disk space", what)
 }
 
-/// How many files this process may open.
+/// Checks the process's limit on open files.
 fn files() -> Finding {
     let limits = std::fs::read_to_string("/proc/self/limits").unwrap_or_default();
     let line = limits.lines().find(|line| line.starts_with("Max open files"));
@@ -379,11 +379,11 @@ fn files() -> Finding {
         Some(Ok(soft)) if soft < FILES_GOOD => Finding::bad(
             "open files",
             Level::Warning,
-            format!("{soft} at most; each call takes two, each TCP phone one"),
+            format!("the limit is {soft}; each call uses two, each TCP phone one"),
             "raise LimitNOFILE in the unit, or ulimit -n",
         ),
         Some(_) => Finding::ok("open files", soft.unwrap_or_default()),
-        None => Finding::ok("open files", "this system does not say"),
+        None => Finding::ok("open files", "the limit is unknown on this system"),
     }
 }
 

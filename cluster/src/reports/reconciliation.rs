@@ -1,6 +1,7 @@
-//! Do the books agree? Balances, ledger and CDRs are made by the same entries of the log; here each node adds its records up again.
+//! Reconciles balances, the ledger and CDRs. The same Raft log entries produce all three, and each node sums its own
+//! records to verify them.
 //!
-//! A difference of a single unit is an alarm: `doctor` names it, and a gauge tells it to whoever watches the cluster.
+//! A difference of even one unit is an alarm: `doctor` reports it, and the gauge `tandem_books_wrong` counts it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,20 +18,20 @@ use crate::storage::archive::record::Stored;
 use crate::storage::archive::{Archive, ArchiveError};
 use crate::storage::segment::Cursor;
 
-/// Between two audits of all that is new.
+/// The pause after a reconciliation has caught up.
 const PAUSE: Duration = Duration::from_secs(5);
-/// So many times as long as it works an audit rests, so that the archive of years takes nothing from calls.
+/// While catching up, sleep this many times as long as each step took, so that years of archive do not slow calls.
 const REST: u32 = 9;
-/// What was applied is readable about so long after.
+/// The approximate delay until an applied record is readable.
 const WAIT: Duration = Duration::from_millis(100);
-/// Accounts that are named when they are wrong.
+/// The limit on mismatched accounts that a finding lists.
 const NAMED_MAX: usize = 5;
 
-/// What the last audit found.
+/// The mismatched accounts of the last reconciliation. `None` until the first one completes.
 #[derive(Debug, Default)]
 pub(crate) struct Verdict(Mutex<Option<Vec<String>>>);
 
-/// Reads on for ever.
+/// Reconciles new records until the node stops.
 pub(crate) async fn tend(node: Arc<Node>) {
     let mut books = Books::default();
     loop {
@@ -48,7 +49,7 @@ pub(crate) async fn tend(node: Arc<Node>) {
                 PAUSE
             }
             Err(error) => {
-                tracing::warn!(%error, "the books can't be audited now");
+                tracing::warn!(%error, "ledger reconciliation failed; retrying");
                 PAUSE
             }
         };
@@ -61,7 +62,7 @@ impl Verdict {
         metrics::gauge!("tandem_books_wrong").set(u32::try_from(wrong.len()).unwrap_or(u32::MAX));
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if !wrong.is_empty() && known.as_ref() != Some(&wrong) {
-            tracing::error!(accounts = wrong.join("; "), "the books do not agree");
+            tracing::error!(accounts = wrong.join("; "), "balances, ledger and CDRs do not match");
         }
         *known = Some(wrong);
     }
@@ -70,22 +71,22 @@ impl Verdict {
     pub(crate) fn finding(&self) -> Finding {
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match known.as_deref() {
-            None => Finding::ok("books", "balances, ledger and CDRs are being added up"),
+            None => Finding::ok("books", "reconciliation is in progress"),
             Some([]) => Finding::ok("books", "balances, ledger and CDRs agree"),
             Some(wrong) => {
                 let named = wrong.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>().join("; ");
                 Finding::bad(
                     "books",
                     Level::Failure,
-                    format!("{} accounts are wrong: {named}", wrong.len()),
-                    "compare `tandem cluster hash` and this line on all nodes, and keep the data directories: deploy/runbooks/books-differ.md",
+                    format!("{} accounts do not reconcile: {named}", wrong.len()),
+                    "keep all data directories, and compare `tandem cluster hash`: deploy/runbooks/books-differ.md",
                 )
             }
         }
     }
 }
 
-/// The archive, added up by tenant as far as it was read.
+/// Per-tenant totals of the archive records read so far.
 #[derive(Debug)]
 struct Books {
     columns: [Column; 2],
@@ -96,16 +97,16 @@ struct Books {
 struct Column {
     stream: Stream,
     cursor: Cursor,
-    /// Read, and not added up yet: they may be younger than the state that is compared.
+    /// Records read but not summed yet, because they may be newer than the state being compared.
     read: VecDeque<(u64, TenantId, Sums)>,
 }
 
-/// What records say of an account.
+/// The totals of an account's records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 struct Sums {
-    /// All entries of its ledger together: its balance.
+    /// The sum of its ledger entries. Must equal its balance.
     entries: i128,
-    /// What its CDRs cost more than the entries about calls took: nothing.
+    /// The cost of its CDRs minus the ledger's call charges. Must be zero.
     calls: i128,
 }
 
@@ -117,7 +118,7 @@ impl Default for Books {
 }
 
 impl Archive {
-    /// The accounts that are wrong by all records of this node that the state knows; it reads them from the first on.
+    /// Reconciles this node's archive from the first record up to `state`. Returns the mismatched accounts.
     pub fn audited(&self, state: &State) -> Result<Vec<String>, ArchiveError> {
         let mut books = Books::default();
         loop {
@@ -129,7 +130,7 @@ impl Archive {
 }
 
 impl Books {
-    /// Reads a piece. The accounts that are wrong, once everything is read that the state knows.
+    /// Reads one chunk. Returns the mismatched accounts once all records up to `state` are read.
     fn read_some(&mut self, archive: &Archive, state: &State) -> Result<Option<Vec<String>>, ArchiveError> {
         let mut is_done = true;
         for column in &mut self.columns {
@@ -178,7 +179,7 @@ impl Column {
                 }
                 Fact::Entry(entry) => {
                     let amount = i128::from(entry.entry.amount.0);
-                    // With a reason it says what a call costs more than its CDR has.
+                    // A call entry with a reason is a charge beyond the cost in its CDR.
                     let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
                     let calls = if is_of_cdr { amount } else { 0 };
                     (entry.tenant, Sums { entries: amount, calls })
@@ -237,7 +238,7 @@ mod tests {
         }
         let (archive, mut books) = (store.reader(), Books::default());
         archive.shared.wait_indexed();
-        // The third entry is younger than this state.
+        // The third entry is newer than this state.
         assert_eq!(audit(&mut books, &archive, &state(2, 200)), [""; 0]);
         assert_eq!(audit(&mut books, &archive, &state(3, 300)), [""; 0]);
         let wrong = audit(&mut books, &archive, &state(3, 299));

@@ -1,4 +1,4 @@
-//! What `cluster status` and `cluster hash` say.
+//! The output types of `cluster status` and `cluster hash`.
 
 use std::collections::BTreeMap;
 
@@ -9,24 +9,24 @@ use tandem_state::{ClusterId, NodeId, Role};
 /// The cluster as one node sees it. Serialises to what `cluster status -o json` prints.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Status {
-    /// Which cluster, as hexadecimal digits.
+    /// The cluster id, in hexadecimal.
     #[serde(serialize_with = "as_text")]
     pub cluster_id: ClusterId,
-    /// Raised by `force-quorum`.
+    /// Incremented by `force-quorum`.
     pub generation: u64,
-    /// Which cluster of that generation, where one was forced.
+    /// The fork id, if a quorum was forced.
     pub fork: Option<String>,
     /// The leader's name, if one is known to a quorum.
     pub leader: Option<String>,
-    /// Whether the leader has a quorum of voters with it.
+    /// Whether the leader has a quorum.
     pub quorum: bool,
-    /// What may be lost without losing the quorum, by the present membership and who of it keeps up now.
+    /// The further failures that the quorum would survive, given the members that keep up now.
     pub survives: Survives,
-    /// All members, by name.
+    /// All members, sorted by name.
     pub nodes: Vec<NodeStatus>,
 }
 
-/// What the present membership survives by itself.
+/// The failures that the cluster survives without an operator.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Survives {
     /// The loss of any one voter.
@@ -40,16 +40,16 @@ pub struct Survives {
 pub struct NodeStatus {
     /// Its name.
     pub name: String,
-    /// Its identity.
+    /// Its node id.
     #[serde(serialize_with = "as_text")]
     pub id: NodeId,
-    /// Where it stands.
+    /// Its site.
     pub site: String,
-    /// What it does.
+    /// Full node or witness.
     pub role: Role,
-    /// How it is.
+    /// Its membership state.
     pub state: MemberState,
-    /// What it is in Raft.
+    /// Its Raft role.
     pub raft: RaftRole,
     /// Its Raft term; 0 when it can't be reached.
     pub term: u64,
@@ -59,51 +59,51 @@ pub struct NodeStatus {
     pub applied: u64,
     /// Its node epoch.
     pub epoch: u64,
-    /// What remains of its lease.
+    /// The remaining time of its lease.
     pub lease_ms: u64,
     /// Calls it owns.
     pub calls: u64,
     /// Bindings whose flow it holds.
     pub registrations: u64,
-    /// How its disk is, by its own word; `unknown` when it can't be reached.
+    /// The disk state that it reports; `unknown` when it can't be reached.
     pub storage: StorageState,
-    /// What is wrong with it, in words.
+    /// The disk error, if any.
     pub storage_error: Option<String>,
-    /// How far it is, while it joins.
+    /// Its progress while it joins.
     pub joining: Option<Joining>,
-    /// Why the cluster does not take it, by its own word.
+    /// Why the cluster refuses it, as it reports.
     pub refused: Option<String>,
-    /// What it is emptied for, in an operator's words; empty when none were given.
+    /// The operator's reason for draining it; empty if none was given.
     pub drain_reason: String,
-    /// The service addresses that it holds, its own and others'.
+    /// The service addresses that it holds, including those taken over from other nodes.
     pub addresses: Vec<std::net::IpAddr>,
-    /// So much of a hundred of its archive's index is there, while that is made anew.
+    /// The progress of its archive index rebuild, if one is running.
     pub index_rebuild_percent: Option<u8>,
     /// The release it runs.
     pub version: String,
-    /// Round trip of the question, absent when it can't be reached; 0 for the answering node itself.
+    /// The round-trip time of the ping; absent when it can't be reached, and 0 for the reporting node.
     pub rtt_ms: Option<f64>,
 }
 
-/// How a member is.
+/// The state of a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MemberState {
-    /// Catching up, no voter yet.
+    /// Catching up; not a voter yet.
     #[n(1)]
     Joining,
-    /// It holds a lease (before leases are in force: it answers and keeps up).
+    /// It holds a lease.
     #[n(2)]
     Up,
-    /// It takes no new work.
+    /// It accepts no new work.
     #[n(3)]
     Draining,
-    /// It holds none (before that: it doesn't answer, or doesn't keep up).
+    /// It holds no lease.
     #[n(4)]
     Down,
 }
 
-/// What a member is in Raft, by its own word.
+/// The Raft role that a member reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum RaftRole {
@@ -113,10 +113,10 @@ pub enum RaftRole {
     /// Follower.
     #[n(2)]
     Follower,
-    /// Standing for election, or a leader of former times that no quorum follows.
+    /// Running for election, or a former leader that no quorum follows.
     #[n(3)]
     Candidate,
-    /// Has no vote.
+    /// A non-voting member.
     #[n(4)]
     Learner,
     /// It doesn't answer.
@@ -124,18 +124,18 @@ pub enum RaftRole {
     Unreachable,
 }
 
-/// What a joining node fetches, and how much of a hundred it has.
+/// The progress of a joining node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Joining {
-    /// What.
+    /// The current step.
     #[n(1)]
     pub step: JoinStep,
-    /// How much of it.
+    /// The progress within that step.
     #[n(2)]
     pub percent: u8,
 }
 
-/// What a joining node fetches, in order.
+/// The data that a joining node fetches, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum JoinStep {
@@ -145,20 +145,20 @@ pub enum JoinStep {
     /// The archive's records.
     #[n(2)]
     Archive,
-    /// The log's entries since.
+    /// The Raft log entries after the snapshot.
     #[n(3)]
     Log,
 }
 
 impl Joining {
-    /// `done` of `all` in a step.
+    /// The progress when `done` of `all` units of a step are complete.
     pub fn at(step: JoinStep, done: u64, all: u64) -> Joining {
         let percent = done.saturating_mul(100).checked_div(all).unwrap_or(100).min(100);
         Joining { step, percent: u8::try_from(percent).unwrap_or(100) }
     }
 }
 
-/// How a node's disk is, from well to worst.
+/// The state of a node's disk, from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum StorageState {
@@ -166,22 +166,22 @@ pub enum StorageState {
     #[default]
     #[n(1)]
     Unknown,
-    /// It takes writes as it should.
+    /// Writes succeed.
     #[n(2)]
     Ok,
-    /// Flushes take too long: such a node gives up leadership.
+    /// Flushes take too long. A leader in this state steps down.
     #[n(3)]
     Slow,
-    /// It has no room: the node acknowledges nothing until there is some.
+    /// The disk is full. The node acknowledges nothing until space is freed.
     #[n(4)]
     Full,
-    /// It refuses writes: the node acknowledges nothing, and stops when that goes on.
+    /// Writes fail. The node acknowledges nothing, and exits if the errors persist.
     #[n(5)]
     Failing,
 }
 
 impl StorageState {
-    /// As it is written.
+    /// The name used in output, logs and metric labels.
     pub fn word(self) -> &'static str {
         match self {
             StorageState::Unknown => "unknown",
@@ -198,9 +198,9 @@ impl StorageState {
 pub struct HashReport {
     /// The log position.
     pub position: u64,
-    /// Every member was reached and all hashes are the same.
+    /// True if every member answered and all hashes are equal.
     pub equal: bool,
-    /// By name.
+    /// Sorted by name.
     pub nodes: Vec<NodeHash>,
 }
 
@@ -209,12 +209,12 @@ pub struct HashReport {
 pub struct NodeHash {
     /// Its name.
     pub name: String,
-    /// Its identity.
+    /// Its node id.
     #[serde(serialize_with = "as_text")]
     pub id: NodeId,
-    /// SHA-256 in hexadecimal digits, over hot state and archive chains; `None` when it couldn't be had.
+    /// The hexadecimal SHA-256 of the in-memory state and the archive's hash chains; `None` if it is unavailable.
     pub hash: Option<String>,
-    /// Why not.
+    /// Why the hash is unavailable.
     pub error: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Looking at the whole cluster from one node: status and hashes.
+//! Collects the status and state hashes of all members.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,7 +60,7 @@ impl Node {
             let voter = |id: &u64| (site(&NodeId(*id)), is_up(&NodeId(*id)));
             survives(config.iter().map(voter))
         };
-        // While voters change, each of both sets must have its majority.
+        // During joint consensus, both voter sets need a majority.
         let survives = configs.iter().map(of).reduce(Survives::and).unwrap_or_default();
         Status {
             cluster_id: self.identity.cluster,
@@ -128,8 +128,8 @@ impl Node {
         }
     }
 
-    /// What is left of a node's lease: by its own word, else as far as can be known here. The count of a node that lags behind the log
-    /// runs out for all others.
+    /// The remaining time of a node's lease: as that node reports it, or else this node's estimate. On a node that lags
+    /// behind the Raft log, the estimates for all other nodes run out.
     fn lease_ms(&self, id: NodeId, pong: Option<&Pong>) -> u64 {
         let told = pong.and_then(|pong| pong.lease_ms);
         told.or_else(|| self.shared.leases.remaining_ms(id)).unwrap_or(0)
@@ -144,7 +144,7 @@ impl Node {
 
     /// See `Cluster::hash`.
     pub(crate) async fn hash_report(&self) -> Result<HashReport, HashError> {
-        // A `Tick` makes a position that every node passes and keeps its state at.
+        // A `Tick` creates a log position at which every node retains its state for hashing.
         let tick = self.propose(Principal::Node(self.id()), None, Command::Tick).await;
         let position = tick.map_err(|_| HashError::NoQuorum)?.position;
         let view = self.shared.view.load_full();
@@ -178,7 +178,7 @@ impl Node {
     }
 }
 
-/// The node that itself says it leads and that a majority of voters names in its term.
+/// The node that claims leadership and that a majority of voters follows in its term.
 fn leader_of(answers: &[(NodeId, Option<Pong>, f64)], voters: &[NodeId]) -> Option<NodeId> {
     let voices = || answers.iter().filter_map(|(id, pong, _)| pong.as_ref().map(|pong| (*id, pong)));
     let claims = voices().filter(|(id, pong)| pong.raft == RaftRole::Leader && pong.leader == Some(*id));
@@ -189,7 +189,8 @@ fn leader_of(answers: &[(NodeId, Option<Pong>, f64)], voters: &[NodeId]) -> Opti
     (named > voters.len() / 2).then_some(leader)
 }
 
-/// Whom another voter follows, when the leader itself is not heard here. That voter's lease shows that a quorum stands: only that gives leases.
+/// The leader that another voter follows, if this node cannot reach that leader. The voter's lease shows that a quorum
+/// exists, because only a quorum grants leases.
 fn unheard_leader(
     answers: &[(NodeId, Option<Pong>, f64)],
     voters: &[NodeId],
@@ -202,7 +203,7 @@ fn unheard_leader(
     (!is_heard).then_some(leader)
 }
 
-/// Who leads, if a majority says so, and the last log position that anybody has.
+/// The leader that a majority confirms, and the highest log position on any node.
 #[derive(Debug, Clone, Copy)]
 struct Led {
     by: Option<NodeId>,
@@ -210,15 +211,15 @@ struct Led {
 }
 
 impl Led {
-    /// Whether a node that answers is one that a majority can be made of: it has the leader, its disk takes writes, and the
-    /// log goes on there, as its lease shows.
+    /// Whether a reachable node counts towards a majority: it follows the leader, its disk accepts writes, and its
+    /// lease shows that it applies the Raft log.
     fn keeps_up(self, pong: &Pong, lease_ms: u64) -> bool {
         let is_led = self.by.is_some() && pong.leader == self.by;
         let writes = !matches!(pong.storage, StorageState::Full | StorageState::Failing);
         is_led && writes && lease_ms > 0
     }
 
-    /// What a node is: a leader that no majority names has to be elected once more.
+    /// A node's Raft role. A leader that no majority follows is reported as a candidate.
     fn role(self, id: NodeId, pong: &Pong) -> RaftRole {
         match pong.raft {
             RaftRole::Leader if self.by != Some(id) => RaftRole::Candidate,
@@ -227,7 +228,7 @@ impl Led {
     }
 }
 
-/// From each voter's site and whether it keeps up: what may be lost *now*, on top of what is lost already.
+/// Computes which further failures the quorum survives, from each voter's site and whether it keeps up.
 fn survives<'a>(voters: impl Iterator<Item = (&'a str, bool)>) -> Survives {
     let mut up_by_site: BTreeMap<String, usize> = BTreeMap::new();
     let mut count = 0;
@@ -244,7 +245,7 @@ fn survives<'a>(voters: impl Iterator<Item = (&'a str, bool)>) -> Survives {
 }
 
 impl Survives {
-    /// What both survive.
+    /// The failures that both survive.
     fn and(mut self, other: Survives) -> Survives {
         self.any_one_node &= other.any_one_node;
         for (site, stands) in other.site {
@@ -254,7 +255,8 @@ impl Survives {
     }
 }
 
-/// The service addresses that a node has: by its own account, or by the Raft log while it holds a lease.
+/// The service addresses that the state assigns to a node, except those that it reports missing. An unreachable node
+/// has them only while it holds a lease.
 fn held_by(view: &State, id: NodeId, pong: Option<&Pong>, lease_ms: u64) -> Vec<std::net::IpAddr> {
     let held = view
         .nodes
@@ -361,9 +363,9 @@ mod tests {
             unheard_leader(&answers, &voters, NodeId(3))
         };
         assert_eq!(asked_at_3(None, served(900)), Some(NodeId(1)));
-        assert_eq!(asked_at_3(None, served(0)), None, "no quorum has heard it lately");
-        assert_eq!(asked_at_3(None, None), None, "its own lease is no news");
-        assert_eq!(asked_at_3(pong(RaftRole::Follower, 5, None), served(900)), None, "it does not lead");
+        assert_eq!(asked_at_3(None, served(0)), None, "the follower has no lease");
+        assert_eq!(asked_at_3(None, None), None, "the local lease does not count");
+        assert_eq!(asked_at_3(pong(RaftRole::Follower, 5, None), served(900)), None, "node 1 is not the leader");
     }
 
     #[test]

@@ -1,7 +1,7 @@
-//! The cluster key: which one is in use, how a new one comes to all members, how a node gets one that it missed.
+//! Cluster key rotation: distributes a new key to all members, and fetches a key that this node missed.
 //!
-//! A key reaches every member over mutual TLS and its disk before a command names it, so that no member ever meets a
-//! sealed secret that it can't open. The log and snapshots know keys by their ids alone.
+//! A key is sent to every member over mutual TLS and stored there before a command activates it. Every member can
+//! therefore decrypt every secret in the state. The Raft log and snapshots contain only key ids.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,11 +16,11 @@ use crate::rpc::Method;
 use crate::rpc::handshake::{Key, derived_key, random};
 use crate::version::read_message;
 
-/// Keys that are kept: the one in use and those before it.
+/// The limit on stored keys, including the active one.
 pub(crate) const KEYS_MAX: usize = 8;
 const KEEP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A name for a key that tells nothing of it.
+/// An id that reveals nothing about the key.
 pub(crate) fn id_of(key: &Key) -> KeyId {
     let derived = derived_key(key, "id");
     KeyId(derived.first_chunk().map_or(0, |first| u64::from_be_bytes(*first)))
@@ -39,7 +39,7 @@ impl Node {
         Ok(id_of(&key))
     }
 
-    /// Gives a key to every other member; all of them must have it on disk.
+    /// Sends a key to every other member. Fails unless all of them store it.
     async fn hand_out(&self, key: Key) -> Result<(), RotateError> {
         let gives = self.others().into_iter().map(|node| async move {
             let given = self.peers.call(node, Method::KeepKey, encode(&key).into(), KEEP_TIMEOUT);
@@ -54,7 +54,7 @@ impl Node {
         }
     }
 
-    /// Keeps a key that another member hands over, or one of its own.
+    /// Stores a key durably, whether it was received or generated here.
     pub(crate) async fn keep_key(&self, key: Key) -> Result<(), String> {
         let (secrets, in_use) = (Arc::clone(&self.secrets), self.shared.view.load().nodes.cluster_key);
         let kept = tokio::task::spawn_blocking(move || secrets.keep(key, in_use)).await;
@@ -62,7 +62,7 @@ impl Node {
     }
 }
 
-/// Asks others for the key in use, should this node have missed it (it joined while the key was changed).
+/// Fetches the active key from peers if this node lacks it, as it does after joining during a rotation.
 pub(crate) async fn tend(node: Arc<Node>) {
     const LOOK: Duration = Duration::from_secs(1);
     let mut applied = node.shared.applied.subscribe();
@@ -87,13 +87,13 @@ async fn fetch(node: &Node, id: KeyId) {
         if let Some(key) = keys.into_iter().find(|key| id_of(key) == id) {
             match node.keep_key(key).await {
                 Ok(()) => {
-                    return tracing::info!(%id, "the cluster key in use was fetched from another member");
+                    return tracing::info!(%id, "fetched the active cluster key from another member");
                 }
-                Err(why) => tracing::warn!(%id, why, "the cluster key in use can't be kept"),
+                Err(why) => tracing::warn!(%id, why, "cannot store the active cluster key"),
             }
         }
     }
-    tracing::warn!(%id, "no member that can be reached has the cluster key in use");
+    tracing::warn!(%id, "no reachable member has the active cluster key");
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! Keeps this node's certificate fresh: it is renewed, with a new key, when less than a third of its life is left.
+//! Renews this node's certificate, with a new key, when less than a third of its lifetime is left.
 //!
-//! A full node holds the CA's key and issues its own; a witness asks full nodes in turn. Connections that are up go on
-//! with what they began with; new ones use the new certificate.
+//! A full node holds the CA's key and issues its own certificate. A witness requests one from the other nodes in turn.
+//! Established connections are unaffected; new ones use the new certificate.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,22 +16,22 @@ use crate::security::secrets::{Secrets, SecretsError};
 use crate::security::tls::{CertificateError, Request};
 use crate::version::read_message;
 
-/// Between two looks at most.
+/// The longest interval between expiry checks.
 const LOOK_MAX: Duration = Duration::from_secs(3600);
-/// After a try that came to nothing.
+/// The delay after a failed renewal.
 const RETRY: Duration = Duration::from_secs(5);
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What a node is answered that asks for a certificate: it and its end.
+/// The response to a certificate request: the certificate and its expiry in Unix seconds.
 type Issued = Result<(Vec<u8>, u64), String>;
 
-/// Whether less than a third of its life is left to a certificate.
+/// Whether less than a third of the certificate's lifetime is left.
 fn is_due(now_s: u64, until_s: u64, life: Duration) -> bool {
     until_s.saturating_sub(now_s) < life.as_secs() / 3
 }
 
-/// Before this node calls anybody: one that was down for long may come back with a certificate that has run out. Where
-/// the CA's key isn't held it is left to [`tend`], while it is still good.
+/// Renews before the node connects to any peer, because the certificate may have expired during a long outage. A node
+/// without the CA's key relies on [`renew_periodically`], which works only while its certificate is valid.
 pub(crate) fn at_start(secrets: &Secrets, life: Duration) -> Result<(), SecretsError> {
     let held = secrets.held();
     if held.authority.key.is_none() || !is_due(wall_s(), held.certificate.until_s, life) {
@@ -43,7 +43,7 @@ pub(crate) fn at_start(secrets: &Secrets, life: Duration) -> Result<(), SecretsE
     secrets.renew(request.with(issued, until_s)?)
 }
 
-/// Renews until the node stops.
+/// Renews the certificate whenever it is due, until the node stops.
 pub(crate) async fn tend(node: Arc<Node>) {
     let life = node.timing.certificate;
     loop {
@@ -53,9 +53,9 @@ pub(crate) async fn tend(node: Arc<Node>) {
         let mut wait = (life / 30).clamp(Duration::from_secs(1), LOOK_MAX);
         if is_due(wall_s(), until_s, life) {
             match node.renew_certificate().await {
-                Ok(()) => tracing::info!("this node's certificate was renewed"),
+                Ok(()) => tracing::info!("renewed this node's certificate"),
                 Err(why) => {
-                    tracing::warn!(why, "this node's certificate could not be renewed yet");
+                    tracing::warn!(why, "cannot renew this node's certificate; retrying");
                     wait = RETRY;
                 }
             }
@@ -77,7 +77,7 @@ impl Node {
         kept.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
     }
 
-    /// Issues a certificate for a member that has proved who it is.
+    /// Issues a certificate for an authenticated member.
     pub(crate) fn certify(&self, node: NodeId, request: &[u8]) -> Issued {
         let until_s = wall_s().saturating_add(self.timing.certificate.as_secs());
         let issued =
@@ -86,7 +86,7 @@ impl Node {
     }
 
     async fn ask_for(&self, request: &Request) -> Issued {
-        let mut last = "this node knows no other".to_owned();
+        let mut last = "this node has no peers".to_owned();
         for other in self.others() {
             let question = Bytes::from(request.der.clone());
             let answer = self.peers.call(other, Method::Certify, question, ASK_TIMEOUT).await;

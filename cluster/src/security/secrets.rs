@@ -1,5 +1,5 @@
-//! What a node must never tell but to members: the cluster keys, the CA, its own certificate's key. Kept in one file of
-//! mode 0600, outside log and snapshot.
+//! A node's secrets: the cluster keys, the CA, and the key of its own certificate. They are stored in one file with
+//! mode 0600, never in the Raft log or a snapshot.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use crate::security::keys::{KEYS_MAX, id_of};
 use crate::security::tls::{Authority, CertificateError, Ends, NodeCertificate, Presented, Request};
 use crate::storage::segment::{SegmentError, replace_file};
 
-/// The secrets themselves. No `Debug`.
+/// Does not implement `Debug`, so that the secrets cannot be logged.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct NodeSecrets {
     /// Cluster keys, oldest first.
@@ -25,7 +25,7 @@ pub(crate) struct NodeSecrets {
     pub(crate) certificate: NodeCertificate,
 }
 
-/// Bytes as hexadecimal digits, as in the identity file.
+/// The JSON form. Bytes are hexadecimal, as in the identity file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Written {
@@ -39,7 +39,7 @@ struct Written {
     certificate_until_s: u64,
 }
 
-/// Whether a data directory is that of a node that knows that it was removed.
+/// Whether the node in `data` has recorded its removal from the cluster.
 pub(crate) fn was_removed(data: &Path) -> bool {
     data.join(REMOVED).exists()
 }
@@ -49,7 +49,7 @@ const FILE: &str = "secrets.json";
 const LAYOUT: u32 = 1;
 
 impl NodeSecrets {
-    /// Writes the secrets durably, for their owner alone.
+    /// Writes the secrets durably, with mode 0600.
     pub(crate) fn store(&self, data: &Path) -> Result<(), SegmentError> {
         let written = Written {
             layout: LAYOUT,
@@ -69,7 +69,7 @@ impl NodeSecrets {
         let text = std::fs::read(&path).map_err(|e| SegmentError::io(&path, e))?;
         let written: Written =
             serde_json::from_slice(&text).map_err(|e| SegmentError::rot(&path, 0, e.to_string()))?;
-        NodeSecrets::of(&written).ok_or_else(|| SegmentError::rot(&path, 0, "a field makes no sense"))
+        NodeSecrets::of(&written).ok_or_else(|| SegmentError::rot(&path, 0, "a field is invalid"))
     }
 
     fn of(written: &Written) -> Option<NodeSecrets> {
@@ -91,7 +91,7 @@ impl NodeSecrets {
     }
 }
 
-/// The secrets of a running node, and what its connections are made with.
+/// The secrets of a running node, and the TLS configuration built from them.
 pub(crate) struct Secrets {
     data: PathBuf,
     cluster: ClusterId,
@@ -100,7 +100,7 @@ pub(crate) struct Secrets {
     ends: ArcSwap<Ends>,
 }
 
-/// The key in use; until one is named it is the first, which `init` made.
+/// The active key. Until the first rotation, this is the key that `init` generated.
 fn used(keys: &[Key], in_use: Option<KeyId>) -> Option<&Key> {
     match in_use {
         Some(id) => keys.iter().find(|key| id_of(key) == id),
@@ -115,14 +115,14 @@ pub(crate) enum SecretsError {
     File(#[from] SegmentError),
     #[error(transparent)]
     Certificate(#[from] CertificateError),
-    #[error("{}: others than its owner may use it (mode {mode:04o}), and that can't be changed: {source}", path.display())]
+    #[error("{}: cannot restrict mode {mode:04o} to the owner: {source}", path.display())]
     Open { path: PathBuf, mode: u32, source: std::io::Error },
-    #[error("{}: the certificate in it is not that of node {node} of cluster {cluster}, which this directory is", path.display())]
+    #[error("{}: the certificate does not belong to node {node} of cluster {cluster}", path.display())]
     NotOwn { path: PathBuf, cluster: ClusterId, node: NodeId },
 }
 
-/// Shuts out whoever is not the file's owner. A start that is refused would leave the file open all the same and the node
-/// down: after an upgrade to the release that looks, or a restored backup, the nodes of a whole cluster.
+/// Removes group and other permissions. Refusing to start instead would leave the file exposed and the node down. After
+/// an upgrade or a restore of the files, that could hit every node of a cluster.
 fn shut(path: &Path) -> Result<(), SecretsError> {
     let found = std::fs::metadata(path).map_err(|e| SegmentError::io(path, e))?;
     let mode = found.permissions().mode() & 0o7777;
@@ -134,14 +134,14 @@ fn shut(path: &Path) -> Result<(), SecretsError> {
     std::fs::set_permissions(path, shut).map_err(open)?;
     tracing::warn!(
         path = %path.display(), mode = format!("{mode:04o}"),
-        "others than its owner could use this file: it is its owner's alone again; if they can't be trusted, change the \
-         cluster key (`tandem cluster rotate-key`), and let this node join anew"
+        "restricted this file to its owner; if untrusted users could have read it, rotate the \
+         cluster key (`tandem cluster rotate-key`) and rejoin this node"
     );
     Ok(())
 }
 
 impl Secrets {
-    /// Those of a node's directory.
+    /// Loads the secrets from a node's data directory.
     pub(crate) fn open(data: &Path, cluster: ClusterId, node: NodeId) -> Result<Secrets, SecretsError> {
         let path = data.join(FILE);
         shut(&path)?;
@@ -158,22 +158,22 @@ impl Secrets {
         self.ends.load_full()
     }
 
-    /// A copy.
+    /// A copy of the current secrets.
     pub(crate) fn held(&self) -> NodeSecrets {
         self.lock().clone()
     }
 
-    /// Whose they are.
+    /// The node that owns these secrets.
     pub(crate) fn node(&self) -> NodeId {
         self.node
     }
 
-    /// A fresh key of this node that asks for its certificate.
+    /// Generates a new key and a certificate signing request for this node.
     pub(crate) fn request(&self) -> Result<Request, CertificateError> {
         Request::make(self.cluster, self.node)
     }
 
-    /// A certificate for a node's request, if the CA's key is held.
+    /// Issues a certificate for a node's request. Fails if this node does not hold the CA's key.
     pub(crate) fn issue(
         &self,
         node: NodeId,
@@ -184,7 +184,7 @@ impl Secrets {
         authority.issue(self.cluster, node, request, until_s)
     }
 
-    /// New connections use this certificate from now on.
+    /// Stores the certificate and uses it for new connections.
     pub(crate) fn renew(&self, certificate: NodeCertificate) -> Result<(), SecretsError> {
         let mut held = self.lock();
         let renewed = NodeSecrets { certificate, ..held.clone() };
@@ -195,7 +195,7 @@ impl Secrets {
         Ok(())
     }
 
-    /// Keeps a cluster key. The oldest goes when there are too many, but never the one in use.
+    /// Stores a cluster key. At the limit, evicts the oldest key that is not active.
     pub(crate) fn keep(&self, key: Key, in_use: Option<KeyId>) -> Result<(), SecretsError> {
         let mut held = self.lock();
         if held.keys.contains(&key) {
@@ -214,19 +214,19 @@ impl Secrets {
         Ok(())
     }
 
-    /// Whether the key of this id is kept.
+    /// Whether the key with this id is stored.
     pub(crate) fn has(&self, id: KeyId) -> bool {
         self.lock().keys.iter().any(|key| id_of(key) == id)
     }
 
-    /// A secret for one purpose that all members can derive from the key in use.
+    /// Derives a key for one purpose from the active key. All members derive the same one.
     pub(crate) fn derived_key(&self, purpose: &str, in_use: Option<KeyId>) -> Key {
         let held = self.lock();
-        let newest = held.keys.last().expect("no secrets are loaded or kept without a cluster key");
+        let newest = held.keys.last().expect("the secrets always contain a cluster key");
         derived_key(used(&held.keys, in_use).unwrap_or(newest), purpose)
     }
 
-    /// Notes in the data directory that its node was removed from the cluster for good.
+    /// Records in the data directory that this node was permanently removed from the cluster.
     pub(crate) fn keep_removed(&self) -> Result<(), SegmentError> {
         replace_file(&self.data.join(REMOVED), b"removed from its cluster for good\n")
     }
@@ -293,13 +293,13 @@ mod tests {
             let refused = Secrets::open(dir.path(), ClusterId(cluster), NodeId(node)).err().unwrap();
             assert!(matches!(refused, SecretsError::NotOwn { .. }), "{refused}");
             assert!(
-                refused.to_string().contains("secrets.json: the certificate in it is not that of"),
+                refused.to_string().contains("secrets.json: the certificate does not belong to"),
                 "{refused}"
             );
         }
     }
 
-    /// A node that calls itself is as good as two.
+    /// A connection from a node to itself exercises both the client and the server side.
     async fn connection(secrets: &Secrets) -> [Box<dyn Link>; 2] {
         let (here, there) = duplex(64 * 1024);
         let ends = secrets.ends();

@@ -1,8 +1,8 @@
-//! Certificates and TLS between nodes: the cluster's own CA, a certificate for each node, mutual TLS 1.3 alone.
+//! Mutual TLS 1.3 between nodes, with the cluster's own CA and one certificate for each node.
 //!
-//! A certificate names the cluster and the node, so that who is at the other end is proved before a word is said. It
-//! proves no membership: that the node was not removed is looked up in the state at each handshake (`rpc::handshake`).
-//! Nothing here knows the public web's CAs, revocation lists or session resumption: each connection proves itself anew.
+//! A certificate names the cluster and the node, so the peer is authenticated before any message is exchanged. It does
+//! not imply membership: each handshake checks in the state that the node was not removed (`rpc::handshake`). Public
+//! CAs, revocation lists and session resumption are not used, so every connection does a full handshake.
 
 mod authority;
 mod ends;
@@ -18,7 +18,7 @@ use tandem_state::{ClusterId, NodeId};
 /// SHA-256 of a CA's public key (its SubjectPublicKeyInfo).
 pub(crate) type Pin = [u8; 32];
 
-/// The name by which every node of a cluster is known, for a joining node that knows none of them.
+/// The name that all nodes of a cluster share. A joining node verifies it, because it knows no node ids.
 fn cluster_name(cluster: ClusterId) -> String {
     format!("{cluster}.tandem.internal")
 }
@@ -29,7 +29,7 @@ fn node_name(cluster: ClusterId, node: NodeId) -> String {
 }
 
 fn server_name(name: &str) -> ServerName<'static> {
-    let name = DnsName::try_from(name.to_owned()).expect("hexadecimal digits and letters make a DNS name");
+    let name = DnsName::try_from(name.to_owned()).expect("hexadecimal digits and letters form a DNS name");
     ServerName::DnsName(name)
 }
 

@@ -1,8 +1,9 @@
 //! The archive: CDRs, events, audit records and ledger entries, append-only on every node.
 //!
-//! `apply` hands facts to [`store::ArchiveStore`]; they gather in a [`queue`], and the [`writer`]'s thread writes them
-//! to one segment store per stream and then to the [`index`]. Reads go by the index and check each record's checksum. An index that is
-//! lost, damaged or bloated is made anew from the segments while the node works ([`rebuild`]); reads that need it are told so meanwhile.
+//! `apply` passes records to [`store::ArchiveStore`]. They collect in a [`queue`], and the [`writer`] thread writes
+//! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
+//! checksum. A lost, corrupt or bloated index is rebuilt from the segments while the node runs ([`rebuild`]).
+//! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`].
 
 pub(crate) mod index;
 mod queue;
@@ -21,17 +22,16 @@ use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, Tenant
 use crate::storage::segment::SegmentError;
 pub(crate) use verify::READING;
 
-/// A handle for reading. Its calls read files: short, but blocking. They include everything that the view of the state
-/// had when they were called.
+/// A read handle. Its methods block briefly on file reads. They see every record that was applied before the call.
 #[derive(Clone)]
 pub struct Archive {
     pub(crate) shared: Arc<store::ArchiveShared>,
 }
 
-/// Which CDRs are asked for, newest start first.
+/// A CDR query. Results are sorted by start time, newest first.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct CdrQuery {
-    /// Of one tenant, or of all.
+    /// The tenant, or `None` for all.
     pub tenant: Option<TenantId>,
     /// Started at this time or later.
     pub since: Option<ClusterTime>,
@@ -39,34 +39,34 @@ pub struct CdrQuery {
     pub until: Option<ClusterTime>,
     /// Where the previous page ended.
     pub cursor: Option<String>,
-    /// At most so many.
+    /// The page size.
     pub limit: usize,
 }
 
 /// A page of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page<T> {
-    /// What it holds.
+    /// The items on this page.
     pub items: Vec<T>,
-    /// Where the next page begins, if there may be one.
+    /// The cursor of the next page, if there may be one.
     pub next_cursor: Option<String>,
 }
 
-/// What came of reading events.
+/// The result of reading events.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum EventsRead {
-    /// Events in order, after the asked place.
+    /// The events after the requested id, in order.
     Events {
-        /// Those of the asked tenant.
+        /// The events of the requested tenant.
         events: Vec<Event>,
-        /// The last event that was looked at, whoever's it is: where to go on. `None` when there was none.
+        /// The last event scanned, of any tenant. Resume after it. `None` if there was none.
         last: Option<EventId>,
-        /// There were more than the limit.
+        /// A limit was reached, and more events follow.
         more: bool,
     },
-    /// The asked place is older than what is kept.
+    /// The requested id is older than the oldest retained event.
     Reset {
-        /// The oldest that is kept.
+        /// The oldest retained event.
         oldest: EventId,
     },
 }
@@ -74,13 +74,13 @@ pub enum EventsRead {
 /// Why the archive can't be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ArchiveError {
-    /// The cursor is none of ours.
+    /// The cursor is malformed.
     #[error("the cursor is not valid")]
     BadCursor,
-    /// The index is being made anew from the records, which are all there: ask again.
-    #[error("the archive's index is being made anew, {percent} % are done: ask again")]
+    /// The index is being rebuilt. No records are lost; retry later.
+    #[error("the archive's index is being rebuilt ({percent}% done): try again later")]
     Rebuilding {
-        /// So much of a hundred is done.
+        /// The progress of the rebuild.
         percent: u8,
     },
     /// A file can't be read or is damaged.
@@ -94,7 +94,7 @@ impl From<SegmentError> for ArchiveError {
     }
 }
 
-/// Foreign events looked at in one call before it says `more`.
+/// The limit on events that one call scans, including those of other tenants, before it returns `more`.
 const EVENTS_LOOKED_AT: usize = 5_000;
 
 impl Archive {
@@ -120,13 +120,13 @@ impl Archive {
         self.shared.index_now()?.cdrs_of_call(call)?.into_iter().map(|seq| self.cdr(seq)).collect()
     }
 
-    /// CDRs in the order in which they were made, from the so many-th on.
+    /// CDRs in creation order, from sequence number `first`.
     pub fn cdrs_from(&self, first: u64, limit: usize) -> Result<Vec<Cdr>, ArchiveError> {
         let (_, next) = self.shared.index_now()?.range(Stream::Cdrs)?;
         (first..next).take(limit).map(|seq| self.cdr(seq)).collect()
     }
 
-    /// Events after `after` (from the oldest kept when `None`), at most `limit`; `tenant` of `None` gives all.
+    /// At most `limit` events after `after`, or from the oldest if that is `None`. A `tenant` of `None` selects all.
     pub fn events(
         &self,
         after: Option<EventId>,
@@ -191,7 +191,7 @@ impl Archive {
         for seq in found {
             match self.record(Stream::Ledger, seq)?.fact {
                 Fact::Entry(entry) => items.push(*entry),
-                _ => return Err(ArchiveError::Storage(format!("record {seq} is no ledger entry"))),
+                _ => return Err(ArchiveError::Storage(format!("record {seq} is not a ledger entry"))),
             }
         }
         let next_cursor = items.last().filter(|_| more).map(|last| last.number.to_string());
@@ -201,7 +201,7 @@ impl Archive {
     fn cdr(&self, seq: u64) -> Result<Cdr, ArchiveError> {
         match self.record(Stream::Cdrs, seq)?.fact {
             Fact::Cdr(cdr) => Ok(*cdr),
-            _ => Err(ArchiveError::Storage(format!("record {seq} is no CDR"))),
+            _ => Err(ArchiveError::Storage(format!("record {seq} is not a CDR"))),
         }
     }
 

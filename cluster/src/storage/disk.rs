@@ -1,7 +1,7 @@
-//! What the stores need of a file system, so that test builds can put a faulty one in its place.
+//! The file system interface of the stores, so that test builds can inject faults.
 //!
-//! Writing goes through here alone: the segment stores, snapshots, and nothing else. Reading single records does not
-//! ([`crate::storage::segment::Reader`] has a handle of the system's). What a disk may do wrong is in `faults`, in test builds.
+//! The segment stores and snapshots write only through this interface. Reads of single records bypass it
+//! ([`crate::storage::segment::Reader`] opens files directly). The faulty implementation is in `faults`.
 
 #[cfg(any(test, feature = "faults"))]
 pub mod faults;
@@ -15,37 +15,37 @@ use std::sync::Arc;
 
 /// A file system.
 pub(crate) trait Disk: Debug + Send + Sync {
-    /// Makes a directory and those above it.
+    /// Creates a directory and its parents.
     fn make_directory(&self, path: &Path) -> io::Result<()>;
-    /// The names in a directory, as far as they are text.
+    /// The names in a directory. Skips names that are not UTF-8.
     fn names(&self, directory: &Path) -> io::Result<Vec<String>>;
-    /// A whole file.
+    /// Reads a whole file.
     fn read(&self, path: &Path) -> io::Result<Vec<u8>>;
-    /// A file that is there, for writing.
+    /// Opens an existing file for writing.
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>>;
-    /// A new file for its owner alone, in place of one that is there: never the same file again, for a sync of that one may
-    /// have failed, and who reads it goes on.
+    /// Creates a file with mode 0600. An existing file is unlinked, never reused: its last sync may have failed, and
+    /// readers may still have it open.
     fn create(&self, path: &Path) -> io::Result<Box<dyn DiskFile>>;
-    /// Gives a file another name, in place of one that has it.
+    /// Renames a file, replacing any file at `to`.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     /// Removes a file.
     fn remove(&self, path: &Path) -> io::Result<()>;
-    /// Makes a directory's entries durable after a file in it was made, renamed or removed.
+    /// Makes a directory's entries durable after a file in it was created, renamed or removed.
     fn sync_directory(&self, path: &Path) -> io::Result<()>;
 }
 
 /// An open file.
 pub(crate) trait DiskFile: Debug + Send {
-    /// Hands bytes to the kernel. After an error some of them may be there.
+    /// Writes without syncing. After an error, some of the bytes may have been written.
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()>;
-    /// Cuts the file.
+    /// Truncates the file.
     fn truncate(&mut self, length: u64) -> io::Result<()>;
-    /// Makes what was written durable. After an error the kernel may have dropped it: this file can't be believed any
-    /// more beyond the last sync that went well, not even after another one that does.
+    /// Makes the written data durable. After an error the kernel may have dropped that data. The file is then reliable
+    /// only up to the last successful sync, even if a later sync succeeds.
     fn sync(&mut self) -> io::Result<()>;
 }
 
-/// Puts a whole file in place: written beside, synced, renamed, directory synced.
+/// Replaces a file atomically: writes and syncs a temporary file, renames it, and syncs the directory.
 pub(crate) fn replace_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> io::Result<()> {
     let beside = path.with_extension("new");
     let mut file = disk.create(&beside)?;
@@ -54,13 +54,13 @@ pub(crate) fn replace_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> io::Re
     put_in_place(disk, &beside, path)
 }
 
-/// The end of [`replace_file`], for a file that was written and synced piece by piece.
+/// The last steps of [`replace_file`], for a temporary file that the caller has written and synced.
 pub(crate) fn put_in_place(disk: &dyn Disk, beside: &Path, path: &Path) -> io::Result<()> {
     disk.rename(beside, path)?;
     path.parent().map_or(Ok(()), |parent| disk.sync_directory(parent))
 }
 
-/// The system's own file system.
+/// The real file system.
 pub(crate) fn system() -> Arc<dyn Disk> {
     Arc::new(System)
 }

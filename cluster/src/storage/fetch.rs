@@ -1,4 +1,5 @@
-//! Making the archive whole before a snapshot is installed: missing records come from peers, checked by the chain.
+//! Completes the archive before a snapshot is installed. Missing records are fetched from peers and verified against
+//! the hash chain.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -10,22 +11,23 @@ use crate::storage::archive::ArchiveError;
 use crate::storage::archive::record::Stored;
 use crate::storage::archive::store::ArchiveStore;
 
-/// Records on their way from peers: one answer for each peer that could be asked.
+/// The pending responses, one for each reachable peer.
 pub(crate) type Fetched<'a> = Pin<Box<dyn Future<Output = Vec<Vec<Stored>>> + Send + 'a>>;
 
-/// Where missing records come from.
+/// A source of missing records.
 pub(crate) trait Fetch: Send + Sync {
-    /// Asks peers for records of `stream` from `seq` on. Answers may be short, empty or wrong.
+    /// Requests the records of `stream` from `seq` on. Responses may be short, empty or wrong.
     fn records(&self, stream: Stream, seq: u64) -> Fetched<'_>;
 
-    /// So many of so many records are there.
+    /// Reports how many of the required records are present.
     fn progress(&self, _have: u64, _of: u64) {}
 
-    /// The node is being stopped: waiting for peers is over.
+    /// Whether the node is shutting down, which ends the wait for peers.
     fn stopping(&self) -> bool;
 }
 
-/// Fetches records of `stream` until it stands at `wanted`. Peers may be away for a while: it tries until the node stops.
+/// Fetches records of `stream` until its head reaches `wanted`. Retries until the node stops, because peers may be down
+/// for a while.
 pub(crate) async fn complete(
     fetch: &dyn Fetch,
     archive: &mut ArchiveStore,
@@ -37,7 +39,7 @@ pub(crate) async fn complete(
         let head = archive.head(stream);
         fetch.progress(head.count, wanted.count);
         if head.count > wanted.count {
-            // Entries after the snapshot were applied here once; `apply` skips what is stored.
+            // This node applied entries beyond the snapshot earlier. `apply` skips records that are already stored.
             return Ok(());
         }
         if head.count == wanted.count {
@@ -68,11 +70,11 @@ pub(crate) async fn complete(
 
 fn differs(stream: Stream) -> ArchiveError {
     ArchiveError::Storage(format!(
-        "this node's {stream:?} differ from the cluster's: remove it and join as a new node (deploy/runbooks/disk-rot.md)"
+        "this node's {stream:?} have diverged: remove it and join as a new node (deploy/runbooks/disk-rot.md)"
     ))
 }
 
-/// The records up to `wanted`, if their chain holds.
+/// The records up to `wanted`, if their hash chain is valid.
 fn fitting(mut head: StreamHead, mut records: Vec<Stored>, wanted: StreamHead) -> Option<Vec<Stored>> {
     let room = usize::try_from(wanted.count.saturating_sub(head.count)).unwrap_or(usize::MAX);
     records.truncate(room);

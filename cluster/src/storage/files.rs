@@ -1,5 +1,5 @@
-//! Files that are too big for the log: prompts, messages, recordings. Each has the name of its SHA-256, so it never changes, and
-//! whoever reads it can tell whether it is whole.
+//! Content-addressed files that are too large for the Raft log: prompts, messages and recordings. A file's name is its
+//! SHA-256, so it is immutable and readers can verify it.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -19,12 +19,12 @@ pub(crate) struct Files {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
     there: Mutex<BTreeSet<FileHash>>,
-    /// One is written at a time: two who write the same use the same draft.
+    /// Serializes writes, because two writers of the same content would share a temporary file.
     writing: Mutex<()>,
 }
 
 impl Files {
-    /// Drafts that were left by a crash are removed.
+    /// Opens the store, and removes temporary files left by a crash.
     pub(crate) fn open(disk: &Arc<dyn Disk>, directory: PathBuf) -> io::Result<Files> {
         disk.make_directory(&directory)?;
         let mut there = BTreeSet::new();
@@ -38,17 +38,17 @@ impl Files {
         Ok(Files { disk: Arc::clone(disk), directory, there: Mutex::new(there), writing: Mutex::default() })
     }
 
-    /// Whether a file is here.
+    /// Whether this node has the file.
     pub(crate) fn has(&self, hash: FileHash) -> bool {
         self.there().contains(&hash)
     }
 
-    /// All of them.
+    /// The hashes of all files on this node.
     pub(crate) fn all(&self) -> Vec<FileHash> {
         self.there().iter().copied().collect()
     }
 
-    /// Writes one; it is on the disk afterwards.
+    /// Writes a file durably.
     pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<FileHash> {
         let hash = hash_of(bytes);
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
@@ -56,7 +56,7 @@ impl Files {
             if !has_room(&self.directory) {
                 return Err(io::Error::new(
                     io::ErrorKind::StorageFull,
-                    "what is left of the disk is for the log",
+                    "the remaining disk space is reserved for the Raft log",
                 ));
             }
             replace_file(&*self.disk, &self.path(hash), bytes)?;
@@ -65,7 +65,7 @@ impl Files {
         Ok(hash)
     }
 
-    /// The bytes of one. A damaged one is removed, and as good as none: others have it.
+    /// Reads a file. A corrupt file is deleted and reported as absent, because other nodes have a copy.
     pub(crate) fn read(&self, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
         if !self.has(hash) {
             return Ok(None);
@@ -74,12 +74,12 @@ impl Files {
         if hash_of(&bytes) == hash {
             return Ok(Some(bytes));
         }
-        tracing::error!(%hash, "a file is damaged: it is fetched from another node");
+        tracing::error!(%hash, "a file is corrupt; it will be fetched from another node");
         self.remove(hash)?;
         Ok(None)
     }
 
-    /// Up to `longest` bytes of one from `offset` on, and how many it has. Whoever puts them together checks the whole.
+    /// Returns the file's length and up to `max_bytes` bytes from `offset`. The caller must verify the assembled file.
     pub(crate) fn part(
         &self,
         hash: FileHash,
@@ -97,7 +97,7 @@ impl Files {
         Ok(Some((length, bytes)))
     }
 
-    /// Removes one that nothing refers to.
+    /// Removes a file.
     pub(crate) fn remove(&self, hash: FileHash) -> io::Result<()> {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         self.there().remove(&hash);
@@ -113,16 +113,16 @@ impl Files {
     }
 }
 
-/// Files leave so much of the disk to the log, without which nothing goes on.
+/// The free space that files leave for the Raft log, without which the node cannot work.
 const RESERVE: u64 = 2_000_000_000;
 
-/// Whether there is room for more than the log.
+/// Whether the disk has free space beyond [`RESERVE`].
 pub(crate) fn has_room(directory: &Path) -> bool {
     let room = rustix::fs::statvfs(directory).map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
     room.is_ok_and(|room| room > RESERVE)
 }
 
-/// By which a file is known.
+/// The hash that names a file.
 pub(crate) fn hash_of(bytes: &[u8]) -> FileHash {
     FileHash(Sha256::digest(bytes).into())
 }
@@ -140,7 +140,7 @@ mod tests {
         std::fs::write(directory.path().join(format!("{hash}.new")), b"half").unwrap();
         let files = open();
         assert_eq!(files.all(), [hash]);
-        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "no draft is left");
+        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "no temporary file is left");
         assert_eq!(files.read(hash).unwrap().as_deref(), Some(&b"hello"[..]));
         assert_eq!(files.part(hash, 3, 9).unwrap(), Some((5, b"lo".to_vec())));
         std::fs::write(directory.path().join(hash.to_string()), b"hallo").unwrap();

@@ -1,8 +1,8 @@
-//! How this node's disk is, by what its stores meet, and how long they keep trying.
+//! Tracks this node's disk health from the stores' errors and flush times, and retries failed writes.
 //!
-//! A store that can't write waits here with its reply withheld: an error given back to Raft would end it for good, and a
-//! reply would acknowledge what is on no disk. A full disk is waited for as long as it takes; one that fails is tried for
-//! [`FAILING_MAX`], then the node stops. A slow one is only told of: who leads hands over (`abdicate::tend`).
+//! A store that cannot write blocks here without replying. An error would stop Raft permanently, and a reply would
+//! acknowledge data that is not on disk. A full disk is retried indefinitely. A failing disk is retried for
+//! [`FAILING_MAX`], and then the node stops. A slow disk is only reported, which makes a leader step down.
 
 mod pace;
 
@@ -14,7 +14,7 @@ use crate::reports::status::StorageState;
 use crate::storage::segment::SegmentError;
 use pace::Pace;
 
-/// What writes.
+/// The stores that write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Part {
     Log,
@@ -22,7 +22,7 @@ pub(crate) enum Part {
     Snapshots,
 }
 
-/// See the module.
+/// The disk health of a node, shared by its stores.
 #[derive(Debug, Default)]
 pub(crate) struct Health {
     stopping: AtomicBool,
@@ -31,10 +31,10 @@ pub(crate) struct Health {
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// What each part met and has not got over.
+    /// The unresolved error of each store.
     troubles: [Option<Trouble>; 3],
     pace: Pace,
-    /// When the log's flush that is under way began.
+    /// When the current flush of the Raft log started.
     flushing: Option<Instant>,
 }
 
@@ -45,15 +45,15 @@ struct Trouble {
     since: Instant,
 }
 
-/// A disk that fails is tried for so long.
+/// How long a failing disk is retried.
 const FAILING_MAX: Duration = Duration::from_secs(10);
-/// Between two tries.
+/// The delay between retries.
 const PAUSE: Duration = Duration::from_millis(200);
-/// A flush that has not ended by then counts as slow.
+/// A flush that is still running after this long counts as slow.
 const STALLED: Duration = Duration::from_secs(1);
 
 impl Health {
-    /// Does `step` until it succeeds, the node stops, or the trouble is none that passes.
+    /// Retries `step` until it succeeds, the error is permanent, or the node stops.
     pub(crate) fn persist<T>(
         &self,
         part: Part,
@@ -71,7 +71,7 @@ impl Health {
         }
     }
 
-    /// Notes a trouble; gives it back when there is no use in trying again.
+    /// Records an error. Returns it if the caller should not retry.
     fn met(&self, part: Part, error: SegmentError) -> Result<(), SegmentError> {
         let SegmentError::Io { source, .. } = &error else { return Err(error) };
         let state = if is_full(source) { StorageState::Full } else { StorageState::Failing };
@@ -94,24 +94,24 @@ impl Health {
         let over = self.inner().troubles.get_mut(part as usize).and_then(Option::take);
         if let Some(Trouble { state, since, .. }) = over {
             let seconds = since.elapsed().as_secs();
-            tracing::warn!(?part, was = state.word(), seconds, "the disk takes writes again");
+            tracing::warn!(?part, was = state.word(), seconds, "the disk accepts writes again");
             self.gauge();
         }
     }
 
     fn pause(&self) {
-        // By simulated time nothing would change meanwhile.
+        // In simulation, sleeping would not advance virtual time.
         if !crate::storage::thread::is_simulated() {
             std::thread::sleep(PAUSE);
         }
     }
 
-    /// A flush of the log begins.
+    /// Records the start of a Raft log flush.
     pub(crate) fn flush_begins(&self) {
         self.inner().flushing = Some(Instant::now());
     }
 
-    /// It has ended.
+    /// Records the end of that flush.
     pub(crate) fn flush_ended(&self) {
         let mut inner = self.inner();
         let Some(took) = inner.flushing.take().map(|began| began.elapsed()) else { return };
@@ -121,14 +121,14 @@ impl Health {
         if was != is {
             let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
             match is {
-                true => tracing::error!(ms, "the disk is slow: its flushes hold up the cluster"),
-                false => tracing::warn!(ms, "the disk is as fast as it should be again"),
+                true => tracing::error!(ms, "the disk is slow: its flushes delay commits"),
+                false => tracing::warn!(ms, "the disk's flush latency is normal again"),
             }
             self.gauge();
         }
     }
 
-    /// The worst of what is known, and what it is.
+    /// The worst current state, and its error message.
     pub(crate) fn state(&self) -> (StorageState, Option<String>) {
         let inner = self.inner();
         let trouble = inner.troubles.iter().flatten().max_by_key(|trouble| trouble.state);
@@ -139,17 +139,17 @@ impl Health {
         if stalled || inner.pace.is_slow() { (StorageState::Slow, None) } else { (StorageState::Ok, None) }
     }
 
-    /// The disk is slow, or on its way to count as that.
+    /// Whether the disk is slow, or its last flush was.
     pub(crate) fn is_slowing(&self) -> bool {
         self.inner().pace.is_slowing()
     }
 
-    /// The node is being stopped: who waits gives up.
+    /// Makes retrying stores give up, because the node is shutting down.
     pub(crate) fn stop(&self) {
         self.stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Figures for the metrics page.
+    /// Updates the `tandem_storage_trouble` gauges.
     pub(crate) fn gauge(&self) {
         let (now, _) = self.state();
         for state in [StorageState::Slow, StorageState::Full, StorageState::Failing] {

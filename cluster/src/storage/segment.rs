@@ -1,17 +1,17 @@
-//! Append-only, checksummed segment files: the Raft log and the archive stand on them.
+//! Append-only, checksummed segment files, which store the Raft log and the archive.
 //!
-//! A store is a directory of files named by the number of their first record. Records are numbered without gaps and
-//! never changed; each carries a checksum and the *durable mark*: every record below it had been synced when this one
-//! was written. So, when a record is found damaged, a later intact one tells whether the damaged one had been
-//! acknowledged (rot: the node stops) or was lost in a crash while being written (a torn tail: it is cut).
+//! A store is a directory of files, each named by the number of its first record. Records are immutable and numbered
+//! without gaps. Each carries a checksum and a *durable mark*: every record below the mark had been synced when this
+//! one was written. If a record is damaged, a later intact one therefore shows whether it had been acknowledged
+//! (corruption: the node stops) or was interrupted by a crash (a torn tail: it is truncated).
 //!
-//! A file whose sync failed is believed up to its last good sync and no further: what was written after that goes to a
-//! new file, which begins with the first of those records, so a file's end is where the next one begins, whatever
-//! stands behind it. After a start the records that no mark vouches for are written and synced once more, because a
-//! process before this one may have seen their sync fail.
+//! After a failed sync, a file is trusted only up to its last successful sync. The later records are rewritten to a new
+//! file, named after the first of them. A file therefore ends where the next one begins, whatever bytes follow. At
+//! startup, records that no mark covers are written and synced again, because their sync may have failed in the
+//! previous process.
 //!
-//! What it can't tell: rot in the very last batch before a crash, when nothing was written after it. A mark is
-//! written when the store falls idle and when it is closed, so that this is short.
+//! Limit: corruption in the last batch before a crash looks like a torn tail if nothing was written after it. To keep
+//! that window short, a mark is written when the store becomes idle and when it is closed.
 
 mod frame;
 mod reader;
@@ -25,38 +25,38 @@ pub(crate) use store::{Location, Segments};
 
 use std::path::{Path, PathBuf};
 
-/// What to do about a node whose disk lost what it had acknowledged.
-const REBUILD: &str = "records that were acknowledged are lost on this node, and its peers have them: `tandem cluster \
-    remove` it at one of those, then join with an empty data directory and a new name (deploy/runbooks/disk-rot.md); or \
+/// The remedy for a node whose disk lost acknowledged records.
+const REBUILD: &str = "this node lost acknowledged records, but its peers have them: run `tandem cluster \
+    remove` on a peer, then join with an empty data directory and a new name (deploy/runbooks/disk-rot.md); or \
     restore the file";
 
 /// Why a store can't be opened, written or read.
 #[derive(Debug, thiserror::Error)]
 pub enum SegmentError {
-    /// The file system refused.
+    /// A file operation failed.
     #[error("{path}: {source}")]
     Io {
-        /// Which file.
+        /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: std::io::Error,
     },
-    /// Acknowledged records are damaged: nothing here repairs that.
+    /// Acknowledged records are corrupt. The node cannot repair them.
     #[error("{path} is damaged at byte {offset}: {what}; {}", REBUILD)]
     Rot {
-        /// Which file.
+        /// The file.
         path: PathBuf,
-        /// Where in it.
+        /// The byte offset of the corruption.
         offset: u64,
-        /// What is wrong.
+        /// The defect.
         what: String,
     },
-    /// Files with what was acknowledged are gone: nothing here brings them back.
+    /// Files with acknowledged records are missing. The node cannot recover them.
     #[error("{path} lacks {what}; {}", REBUILD)]
     Missing {
-        /// Which directory.
+        /// The directory.
         path: PathBuf,
-        /// What is not in it.
+        /// The missing data.
         what: String,
     },
     /// The file is intact, but only a later release can read it.
@@ -67,7 +67,7 @@ pub enum SegmentError {
         /// The version, field or variant that this release does not know.
         what: String,
     },
-    /// An earlier write failed; the store takes nothing more.
+    /// An earlier write failed, and the store accepts no more.
     #[error("the store stopped after a failed write: {0}")]
     Stopped(String),
 }
@@ -94,7 +94,7 @@ impl SegmentError {
     }
 }
 
-/// Puts a whole file in place, for its owner alone.
+/// Replaces a file atomically, with mode 0600.
 pub(crate) fn replace_file(path: &Path, bytes: &[u8]) -> Result<(), SegmentError> {
     crate::storage::disk::replace_file(&*crate::storage::disk::system(), path, bytes)
         .map_err(|e| SegmentError::io(path, e))

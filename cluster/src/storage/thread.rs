@@ -1,17 +1,17 @@
-//! The threads that stores have for themselves. Under simulation their work is a task: no time passes while it is done,
-//! and a power cut finds them between two of its steps.
+//! The stores' dedicated threads. In simulation each runs as a task: its work takes no virtual time, and a power cut
+//! falls between two of its steps.
 
 use std::io;
 
-/// What such a thread does.
+/// The body of such a thread.
 pub(crate) trait Worker: Sized + Send + 'static {
     /// The thread's name.
     const NAME: &'static str;
 
-    /// Works until told to stop.
+    /// Runs until it is stopped.
     fn run(self);
 
-    /// The same by simulated time.
+    /// Like `run`, in virtual time.
     #[cfg(feature = "faults")]
     fn simulate(self) -> impl Future<Output = ()> + Send;
 }
@@ -28,7 +28,7 @@ pub(crate) fn is_simulated() -> bool {
     false
 }
 
-/// Starts it.
+/// Starts the worker.
 pub(crate) fn start<W: Worker>(worker: W) -> io::Result<()> {
     #[cfg(feature = "faults")]
     if is_simulated() {

@@ -1,4 +1,4 @@
-//! The leader's part: what it checks before a change, and the change.
+//! The leader's side of a membership change: the safety checks, and the change itself.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,9 +13,9 @@ use crate::raft::Types;
 use crate::reports::status::StorageState;
 use crate::rpc::service::Pong;
 
-/// A learner that is this close behind may vote.
+/// A learner may be promoted when it lags by at most this many log entries.
 const CAUGHT_UP: u64 = 100;
-/// A node that doesn't answer is called down in this time, or its lease is renewed after all.
+/// Within this time, the lease of an unreachable node either expires or is renewed.
 const DOWN_WAIT: Duration = Duration::from_secs(4);
 
 impl Node {
@@ -44,20 +44,21 @@ impl Node {
         }
         self.may_vote(node).await.map_err(MemberAnswer::Refused)?;
         if let Some(why) = self.lacks_archive(node).await {
-            return refused(format!("it has not the whole archive yet: {why}"));
+            return refused(format!("its archive is not complete yet: {why}"));
         }
         self.must_be_majority(self.voters().chain([node]).collect(), "would vote").await?;
         answer(self.raft().change_membership(promotion(node), true).await.map(drop))
     }
 
-    /// How a node is that may vote, or why it can't yet: a voter that can't follow only raises the majority that the others must make.
+    /// Checks that a node is fit to vote, and returns its status. A voter that cannot keep up only enlarges the
+    /// majority that the others must reach.
     async fn may_vote(&self, node: NodeId) -> Result<Pong, String> {
-        // One whose name is another's was refused, and never votes.
+        // A node whose name is taken was refused, and never votes.
         if !self.shared.view.load().nodes.records.contains_key(&node) {
-            return Err("the cluster does not know it by a name: its log says why".into());
+            return Err("the cluster does not know it by a name: see the node's log".into());
         }
         let last = self.metrics().last_log_index.unwrap_or(0);
-        let pong = self.ping(node).await.ok_or("it can't be reached")?;
+        let pong = self.ping(node).await.ok_or("it is unreachable")?;
         if pong.applied.saturating_add(CAUGHT_UP) < last {
             return Err(format!(
                 "it has not caught up: it has applied {} of {last} log entries",
@@ -67,11 +68,11 @@ impl Node {
         Ok(pong)
     }
 
-    /// Takes a node out: first out of the quorum, then, by the log, its calls, bindings and identity. One that was taken out
-    /// of the quorum alone, because the leader of that time died, is finished when it is asked for again.
+    /// Removes a node from the Raft membership, then commits the removal of its calls, bindings and record. If a leader
+    /// failure interrupted this after the first step, repeating the request finishes it.
     async fn remove(&self, node: NodeId) -> Result<MemberAnswer, MemberAnswer> {
         if node == self.id() {
-            return refused("this node leads: hand leadership to another one first");
+            return refused("this node is the leader: transfer leadership to another node first");
         }
         let is_member = self.is_member(node);
         if !is_member && !self.shared.view.load().nodes.records.contains_key(&node) {
@@ -85,7 +86,7 @@ impl Node {
         match self.propose(Principal::Node(self.id()), None, note).await {
             Ok(_) => Ok(MemberAnswer::Done),
             Err(error) => {
-                refused(format!("it votes no more, but its calls and bindings stay ({error}): ask again"))
+                refused(format!("it left the quorum, but its calls and bindings remain ({error}): try again"))
             }
         }
     }
@@ -104,8 +105,8 @@ impl Node {
         answer(self.raft().change_membership(change, false).await.map(drop))
     }
 
-    /// A node that lives goes on with its calls, whatever is decided without it: it must be stopped first. One that doesn't
-    /// answer is waited for until it is called down.
+    /// A running node would keep its calls after its removal, so it must be stopped first. If the node does not answer,
+    /// waits for its lease to expire.
     async fn must_be_down(&self, node: NodeId) -> Result<(), MemberAnswer> {
         let deadline = Instant::now() + DOWN_WAIT;
         loop {
@@ -118,14 +119,14 @@ impl Node {
                 return Ok(());
             }
             if Instant::now() >= deadline {
-                return refused("its lease still stands, so it may still run, out of this node's reach")
+                return refused("it is unreachable but still holds a lease, so it may still be running")
                     .map(drop);
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
 
-    /// The cluster would stand still if too few of these voters could be reached.
+    /// Refuses unless a majority of `voters` is reachable, because the change would otherwise stall the cluster.
     async fn must_be_majority(&self, voters: Vec<NodeId>, doing: &str) -> Result<(), MemberAnswer> {
         let asks = voters.iter().map(|id| self.ping(*id));
         let reached = futures_util::future::join_all(asks).await.into_iter().flatten().count();
@@ -139,7 +140,8 @@ impl Node {
         Err(MemberAnswer::Refused(why))
     }
 
-    /// To a voter that answers and has all: openraft takes no writes while it waits for the other to stand for election.
+    /// Transfers leadership. The target must be a reachable voter that has caught up, because openraft accepts no
+    /// writes while it waits for the target to start an election.
     pub(crate) async fn hand_over(&self, to: NodeId) -> Result<MemberAnswer, MemberAnswer> {
         self.must_be_member(to)?;
         if to == self.id() {
@@ -150,7 +152,7 @@ impl Node {
         }
         let disk = self.may_vote(to).await.map_err(MemberAnswer::Refused)?.storage;
         if disk != StorageState::Ok {
-            return refused(format!("its disk is {}: it would give leadership up at once", disk.word()));
+            return refused(format!("its disk is {}: it would step down at once", disk.word()));
         }
         self.remember_quorum();
         if let Err(error) = self.raft().trigger().transfer_leader(to.0).await {
@@ -165,37 +167,37 @@ impl Node {
         refused("the node did not take over in time")
     }
 
-    /// While this node leads: ends a change of voters that an earlier leader left half done, takes those out of the tables
-    /// that were taken out of the membership, promotes a learner that has caught up. False: something was refused, and is
-    /// not to be tried again at once.
+    /// Does one step of the leader's housekeeping: deletes the state of a node that left the Raft membership, finishes
+    /// a joint consensus that an earlier leader left behind, or promotes a learner that has caught up. Returns false if
+    /// a step failed and the caller should back off.
     pub(crate) async fn tend_members(&self) -> bool {
         let membership = self.metrics().membership_config;
         let membership = membership.membership();
         let view = self.shared.view.load_full();
         let left = view.nodes.records.keys().find(|id| membership.get_node(&id.0).is_none());
         if let Some(left) = left {
-            tracing::info!(node = %left, "a removed node's calls and bindings are ended");
+            tracing::info!(node = %left, "ending the calls and bindings of a removed node");
             let note = Command::NodeRemoved { node: *left };
             let noted = self.propose(Principal::Node(self.id()), None, note).await;
             if let Err(error) = &noted {
-                tracing::warn!(node = %left, %error, "a removed node is still in the tables");
+                tracing::warn!(node = %left, %error, "cannot delete the state of a removed node");
             }
             return noted.is_ok();
         }
         if membership.get_joint_config().len() > 1 {
             let change = ChangeMembers::AddVoterIds(BTreeSet::new());
-            return self.finish(change, "a change of voters that was left half done is finished").await;
+            return self.finish(change, "finished an interrupted change of voters").await;
         }
         let mut well = true;
         for learner in membership.learner_ids().map(NodeId) {
             if self.may_vote(learner).await.is_ok() {
                 if let Some(why) = self.lacks_archive(learner).await {
-                    tracing::warn!(node = %learner, why, "a learner does not vote yet: its archive is not whole");
+                    tracing::warn!(node = %learner, why, "cannot promote a learner: its archive is incomplete");
                     well = false;
                     continue;
                 }
-                tracing::info!(node = %learner, "a learner has caught up: it is promoted");
-                return self.finish(promotion(learner), "the learner votes now").await;
+                tracing::info!(node = %learner, "promoting a learner that has caught up");
+                return self.finish(promotion(learner), "promoted the learner to voter").await;
             }
         }
         well
@@ -207,8 +209,8 @@ impl Node {
                 tracing::info!("{done}");
                 return true;
             }
-            Ok(Err(error)) => tracing::warn!(%error, "voters were not changed"),
-            Err(_) => tracing::warn!("voters were not changed in time"),
+            Ok(Err(error)) => tracing::warn!(%error, "cannot change the voters"),
+            Err(_) => tracing::warn!("the change of voters timed out"),
         }
         false
     }
@@ -238,7 +240,7 @@ fn refused(why: impl Into<String>) -> Result<MemberAnswer, MemberAnswer> {
     Err(MemberAnswer::Refused(why.into()))
 }
 
-/// What Raft says of a change.
+/// Converts Raft's result of a membership change.
 fn answer(
     changed: Result<(), openraft::errors::RaftError<Types, openraft::errors::ClientWriteError<Types>>>,
 ) -> Result<MemberAnswer, MemberAnswer> {

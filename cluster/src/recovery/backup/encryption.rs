@@ -1,7 +1,8 @@
-//! A stream of bytes sealed by a passphrase: `TANDEMB1 | salt | pieces`, each `length u32 | ChaCha20-Poly1305 of up to 1 MiB`.
+//! Passphrase encryption of a byte stream: `TANDEMB1 | salt | chunks`. Each chunk is `length u32 | ChaCha20-Poly1305 of
+//! up to 1 MiB`.
 //!
-//! The key is Argon2id of the passphrase. Each piece's nonce is its number and whether it is the last, so that pieces can't be
-//! changed, swapped, left out or cut off at the end without being noticed.
+//! The key is the Argon2id hash of the passphrase. A chunk's nonce encodes its number and whether it is the last, so
+//! that modified, reordered or missing chunks and truncation are detected.
 
 use std::io::{self, Read, Write};
 
@@ -13,29 +14,29 @@ use crate::rpc::handshake::random;
 
 const MAGIC: &[u8; 8] = b"TANDEMB1";
 const PIECE: usize = 1024 * 1024;
-/// What authentication adds to a piece.
+/// The size of a chunk's authentication tag.
 const TAG: usize = 16;
 /// Memory (KiB), passes and lanes of Argon2id: about a third of a second on one core.
 const MEMORY_KIB: u32 = 64 * 1024;
 const PASSES: u32 = 3;
 const LANES: u32 = 1;
 
-/// Why a sealed stream can't be read.
+/// Why a stream cannot be decrypted.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OpenError {
     #[error(transparent)]
     Io(#[from] io::Error),
-    #[error("this is no backup of Tandem's")]
+    #[error("this is not a Tandem backup")]
     NoBackup,
     #[error("its encryption has a later version")]
     Newer,
-    #[error("the passphrase is wrong, or piece {0} of the backup was changed")]
+    #[error("the passphrase is wrong, or chunk {0} of the backup was modified")]
     Changed(u64),
-    #[error("the backup ends early, after piece {0}")]
+    #[error("the backup is truncated at chunk {0}")]
     Short(u64),
 }
 
-/// A passphrase that Argon2 can't take: one of more than 4 GiB.
+/// Argon2 rejects only a passphrase of more than 4 GiB.
 fn unfit(error: argon2::Error) -> io::Error {
     io::Error::other(error.to_string())
 }
@@ -66,7 +67,7 @@ impl Pieces {
     }
 }
 
-/// Seals what is written to it. [`Sealer::finish`] ends it; without that it can't be opened.
+/// Encrypts the bytes written to it. The stream is not valid until [`Encryptor::finish`] is called.
 pub(crate) struct Sealer<W> {
     to: W,
     pieces: Pieces,
@@ -84,7 +85,7 @@ impl<W: Write> Sealer<W> {
     fn seal(&mut self, last: bool) -> io::Result<()> {
         let nonce = self.pieces.nonce(last);
         let sealed = self.pieces.cipher.encrypt(&nonce, self.waiting.as_slice());
-        let sealed = sealed.map_err(|_| io::Error::other("a piece can't be sealed"))?;
+        let sealed = sealed.map_err(|_| io::Error::other("cannot encrypt a chunk"))?;
         self.waiting.clear();
         let length = u32::try_from(sealed.len()).map_err(io::Error::other)?;
         self.to.write_all(&length.to_le_bytes())?;
@@ -113,7 +114,7 @@ impl<W: Write> Write for Sealer<W> {
     }
 }
 
-/// Opens a sealed stream piece by piece.
+/// Decrypts a stream chunk by chunk.
 pub(crate) struct Opener<R> {
     from: R,
     pieces: Pieces,
@@ -134,12 +135,12 @@ impl<R: Read> Opener<R> {
         Ok(Opener { from, pieces: Pieces::new(passphrase, &salt)?, last: false })
     }
 
-    /// Whether nothing follows the last piece.
+    /// Whether no data follows the last chunk.
     pub(crate) fn is_at_end(&mut self) -> io::Result<bool> {
         Ok(self.from.read(&mut [0])? == 0)
     }
 
-    /// The next piece; `None` after the last.
+    /// The next chunk, or `None` after the last.
     pub(crate) fn next(&mut self) -> Result<Option<Vec<u8>>, OpenError> {
         if self.last {
             return Ok(None);

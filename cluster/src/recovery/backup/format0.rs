@@ -30,7 +30,7 @@ pub(super) struct Migration {
 }
 
 impl Migration {
-    /// Converts a frame. The pieces of the state stay as they are, for [`Migration::state`].
+    /// Converts a frame. Chunks of the state pass unchanged, for [`Migration::state`].
     pub(super) fn part(&mut self, frame: &[u8]) -> Result<Part, Malformed> {
         let mut from = Input::new(frame);
         let part = match from.variant()? {

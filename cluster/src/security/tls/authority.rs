@@ -13,24 +13,25 @@ use tandem_state::{ClusterId, NodeId};
 use super::{Pin, cluster_name, node_name};
 use crate::rpc::handshake::random;
 
-/// Why a certificate was not made or can't be used.
+/// Why a certificate cannot be created or used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertificateError {
-    /// This node has the CA's certificate alone.
+    /// This node has only the CA's certificate.
     #[error("this node does not hold the CA's key")]
     NoKey,
-    /// The library's word.
+    /// Generating or signing failed.
     #[error("certificate: {0}")]
     Rcgen(#[from] rcgen::Error),
-    /// The library's word.
+    /// Parsing or validation failed.
     #[error("certificate: {0}")]
     Rustls(#[from] rustls::Error),
-    /// No randomness.
-    #[error("the system gives no random bytes: {0}")]
+    /// The system's random number generator failed.
+    #[error("cannot generate random bytes: {0}")]
     Random(#[from] std::io::Error),
 }
 
-/// The CA: its certificate in DER, and on nodes that may issue its key in PKCS #8. No `Debug`: the key is a secret.
+/// The CA's certificate in DER and, on nodes that may issue certificates, its key in PKCS #8. No `Debug`: the key is a
+/// secret.
 #[derive(Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub(crate) struct Authority {
     #[n(1)]
@@ -45,15 +46,15 @@ pub(crate) struct NodeCertificate {
     /// In DER.
     #[n(1)]
     pub(crate) certificate: Vec<u8>,
-    /// In PKCS #8; it was made on this machine and never leaves it.
+    /// In PKCS #8. Generated on this machine, and never sent elsewhere.
     #[n(2)]
     pub(crate) key: Vec<u8>,
-    /// Valid until then, in seconds since 1970.
+    /// Expiry in Unix seconds.
     #[n(3)]
     pub(crate) until_s: u64,
 }
 
-/// A fresh key that asks for its certificate.
+/// A new key and its certificate signing request.
 pub(crate) struct Request {
     key: KeyPair,
     /// The certificate signing request (PKCS #10) in DER.
@@ -61,7 +62,7 @@ pub(crate) struct Request {
 }
 
 impl Authority {
-    /// Makes the CA of a new cluster. It has no end: whom it made is trusted by pin and membership, not by its age.
+    /// Creates the CA of a new cluster. It never expires, because trust rests on the pin and on membership.
     pub(crate) fn make(cluster: ClusterId) -> Result<Authority, CertificateError> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();
@@ -75,7 +76,7 @@ impl Authority {
         Ok(Authority { certificate, key: Some(key.serialize_der()) })
     }
 
-    /// What join tokens carry.
+    /// The pin that join tokens carry.
     pub(crate) fn pin(&self) -> Result<Pin, CertificateError> {
         pin_of(&self.der())
     }
@@ -84,13 +85,13 @@ impl Authority {
         CertificateDer::from(self.certificate.clone())
     }
 
-    /// The same without its key, for a node that is not to issue.
+    /// A copy without the key, for a node that must not issue certificates.
     pub(crate) fn without_key(&self) -> Authority {
         Authority { certificate: self.certificate.clone(), key: None }
     }
 
-    /// Issues a certificate for the key of a request; names and uses are ours, whatever the request wants. It is valid
-    /// from long ago, so that a node whose clock is behind believes it.
+    /// Issues a certificate for the request's public key, and ignores the requested names and usages. The validity
+    /// starts far in the past, so that a node whose clock is behind accepts it.
     pub(crate) fn issue(
         &self,
         cluster: ClusterId,
@@ -116,14 +117,14 @@ impl Authority {
 }
 
 impl Request {
-    /// Draws a key for a node.
+    /// Generates a key and a request for a node.
     pub(crate) fn make(cluster: ClusterId, node: NodeId) -> Result<Request, CertificateError> {
         let key = KeyPair::generate()?;
         let der = wanted(cluster, node)?.serialize_request(&key)?.der().to_vec();
         Ok(Request { key, der })
     }
 
-    /// With what was issued for it. Refused when that is a certificate of another key.
+    /// Pairs the key with the issued certificate. Fails if the certificate is for another key.
     pub(crate) fn with(
         self,
         certificate: Vec<u8>,
@@ -154,7 +155,7 @@ fn wanted(cluster: ClusterId, node: NodeId) -> Result<CertificateParams, Certifi
     Ok(params)
 }
 
-/// 127 random bits: a serial number is positive.
+/// 127 random bits, because a serial number must be positive.
 fn serial() -> Result<SerialNumber, CertificateError> {
     let [first, rest @ ..] = random()?;
     let mut bytes = vec![first & 0x7f];

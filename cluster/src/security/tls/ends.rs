@@ -1,4 +1,4 @@
-//! The two ends of a connection between members, each with its certificate.
+//! The TLS client and server configuration for connections between members.
 
 use std::io;
 use std::sync::Arc;
@@ -18,13 +18,13 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 use super::{Authority, CertificateError, NodeCertificate, node_name, server_name};
 use crate::rpc::Link;
 
-/// What new connections are made with. Connections that are up keep what they began with.
+/// The TLS configuration for new connections. Replacing it does not affect established ones.
 pub(crate) struct Ends {
     connector: TlsConnector,
     acceptor: TlsAcceptor,
 }
 
-/// The certificate that a caller has shown and proved to hold the key of; a joining node has none yet.
+/// The client certificate that the TLS handshake verified. A joining node has none.
 pub(crate) struct Presented(Option<CertificateDer<'static>>);
 
 impl Presented {
@@ -36,7 +36,7 @@ impl Presented {
         Presented(None)
     }
 
-    /// Whether it is the certificate of a node.
+    /// Whether the certificate identifies this node of this cluster.
     pub(crate) fn names(&self, cluster: ClusterId, node: NodeId) -> bool {
         let name = server_name(&node_name(cluster, node));
         let parsed = self.0.as_ref().map(ParsedCertificate::try_from);
@@ -44,12 +44,12 @@ impl Presented {
     }
 }
 
-/// ring, by name: the process has no default provider that somebody else could have set.
+/// Selects ring explicitly, so that a process-wide default provider cannot change it.
 pub(super) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// Trusts one CA alone.
+/// A root store with only this CA.
 pub(super) fn roots(authority: CertificateDer<'_>) -> Result<Arc<RootCertStore>, Error> {
     let mut roots = RootCertStore::empty();
     roots.add(authority)?;
@@ -57,7 +57,7 @@ pub(super) fn roots(authority: CertificateDer<'_>) -> Result<Arc<RootCertStore>,
 }
 
 impl Ends {
-    /// The ends of a node.
+    /// Builds a node's client and server configuration.
     pub(crate) fn new(authority: &Authority, own: &NodeCertificate) -> Result<Ends, CertificateError> {
         let roots = roots(authority.der())?;
         let chain = || vec![CertificateDer::from(own.certificate.clone()), authority.der()];
@@ -67,7 +67,7 @@ impl Ends {
             .with_root_certificates(Arc::clone(&roots))
             .with_client_auth_cert(chain(), key())?;
         client.resumption = Resumption::disabled();
-        // A joining node has no certificate: what it may do without one is `rpc::handshake`'s to say.
+        // A joining node has no certificate. `rpc::handshake` decides what it may do without one.
         let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider())
             .allow_unauthenticated()
             .build()
@@ -81,7 +81,7 @@ impl Ends {
         Ok(Ends { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
     }
 
-    /// Calls a member: its certificate must name it.
+    /// Connects to a member, whose certificate must name it.
     pub(crate) async fn connect(
         &self,
         stream: impl Link + 'static,
@@ -92,7 +92,7 @@ impl Ends {
         Ok(Box::new(self.connector.connect(name, stream).await?))
     }
 
-    /// Answers whoever calls.
+    /// Accepts a connection, with or without a client certificate.
     pub(crate) async fn accept(&self, stream: impl Link + 'static) -> io::Result<(Box<dyn Link>, Presented)> {
         let stream = match self.acceptor.accept(stream).into_fallible().await {
             Ok(stream) => stream,
@@ -108,8 +108,8 @@ impl Ends {
     }
 }
 
-/// Reads on for a moment after a refusal: a connection that is closed with something unread in it is reset, and the
-/// reset would overtake the alert that says why.
+/// Drains the connection briefly after a failed handshake. Closing with unread data sends a TCP reset, which could
+/// overtake the TLS alert that gives the reason.
 async fn linger(mut stream: impl Link) {
     const WAIT: Duration = Duration::from_millis(500);
     let drain = async {
@@ -124,7 +124,7 @@ async fn linger(mut stream: impl Link) {
     let _ = tokio::time::timeout(WAIT, drain).await;
 }
 
-/// What went wrong in TLS, in words for an operator.
+/// Describes a TLS error for an operator.
 pub(crate) fn explain(error: &io::Error) -> String {
     let Some(error) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
         return error.to_string();
@@ -138,18 +138,18 @@ pub(crate) fn explain(error: &io::Error) -> String {
             "its certificate has expired, or this machine's clock is wrong"
         }
         Error::InvalidCertificate(Invalid::NotValidForName | Invalid::NotValidForNameContext { .. }) => {
-            "its certificate is that of another node"
+            "its certificate belongs to another node"
         }
         Error::AlertReceived(AlertDescription::UnknownCA | AlertDescription::DecryptError) => {
-            "it does not take this node's certificate: it is of another cluster"
+            "it rejects this node's certificate: it is a member of another cluster"
         }
         Error::AlertReceived(AlertDescription::CertificateExpired) => {
-            "it finds this node's certificate expired: look at both machines' clocks"
+            "it rejects this node's certificate as expired: check the clocks of both machines"
         }
         Error::AlertReceived(AlertDescription::CertificateUnknown | AlertDescription::BadCertificate) => {
             "it does not trust this cluster's CA or expects another node here (a join token of another cluster?)"
         }
-        Error::InvalidMessage(_) => "it does not speak TLS as nodes do",
+        Error::InvalidMessage(_) => "it does not speak TLS",
         other => return other.to_string(),
     };
     format!("{said} ({error})")

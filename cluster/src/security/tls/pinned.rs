@@ -1,4 +1,4 @@
-//! The first connection of a joining node, which trusts nothing but the pin in its token.
+//! The first connection of a joining node, which trusts only the CA pin in its token.
 
 use std::fmt;
 use std::io;
@@ -42,7 +42,7 @@ struct WrongPin;
 
 impl fmt::Display for WrongPin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the CA that it shows is not the one that the token names")
+        f.write_str("its CA is not the one that the token names")
     }
 }
 
@@ -55,7 +55,7 @@ struct Pinned {
 }
 
 impl Pinned {
-    /// The CA that the token names, from the chain that was shown.
+    /// Finds the pinned CA in the presented chain.
     fn authority<'a>(&self, chain: &'a [CertificateDer<'a>]) -> Result<&'a CertificateDer<'a>, Error> {
         let is_pinned = |shown: &&CertificateDer<'_>| pin_of(shown).is_ok_and(|pin| pin == self.pin);
         let wrong = || CertificateError::Other(OtherError(Arc::new(WrongPin)));
@@ -85,7 +85,7 @@ impl ServerCertVerifier for Pinned {
         _cert: &CertificateDer<'_>,
         _dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        Err(Error::General("TLS 1.3 alone is spoken".to_owned()))
+        Err(Error::General("only TLS 1.3 is supported".to_owned()))
     }
 
     fn verify_tls13_signature(

@@ -1,4 +1,4 @@
-//! Who may speak to whom, over TLS as it is; what each side says when it may not.
+//! Real TLS handshakes: which peers are accepted, and the error that each side reports.
 
 use std::io;
 
@@ -16,7 +16,7 @@ fn node_of(authority: &Authority, node: u64, until_s: u64) -> Ends {
     Ends::new(authority, &request.with(issued, until_s).unwrap()).unwrap()
 }
 
-/// A word from the caller: only then has it read whether its certificate was taken.
+/// Exchanges one byte. In TLS 1.3, the client learns only on its first read whether its certificate was accepted.
 async fn greet(mut link: Box<dyn Link>) -> io::Result<u8> {
     link.write_all(&[42]).await?;
     link.flush().await?;
@@ -46,7 +46,7 @@ async fn meet_pinned(pin: Pin, called: &Ends) -> (Result<u8, String>, Result<Pre
 }
 
 fn errors<A, B>((asked, answered): (Result<A, String>, Result<B, String>)) -> [String; 2] {
-    [asked.err().expect("refused there"), answered.err().expect("refused here")]
+    [asked.err().expect("the client fails"), answered.err().expect("the server fails")]
 }
 
 #[tokio::test]
@@ -63,7 +63,7 @@ async fn another_node_at_the_address_is_noticed() {
     let authority = Authority::make(CLUSTER).unwrap();
     let [one, two] = [1, 2].map(|node| node_of(&authority, node, FAR));
     let [asked, answered] = errors(meet(&one, &two, 3).await);
-    assert!(asked.contains("is that of another node"), "{asked}");
+    assert!(asked.contains("belongs to another node"), "{asked}");
     assert!(answered.contains("expects another node here"), "{answered}");
 }
 
@@ -83,7 +83,7 @@ async fn a_caller_whose_certificate_alone_is_of_another_ca_is_refused() {
     let issued = theirs.issue(CLUSTER, NodeId(1), &request.der, FAR).unwrap();
     let impostor = Ends::new(&ours, &request.with(issued, FAR).unwrap()).unwrap();
     let [asked, answered] = errors(meet(&impostor, &node_of(&ours, 2, FAR), 2).await);
-    assert!(asked.contains("does not take this node's certificate"), "{asked}");
+    assert!(asked.contains("rejects this node's certificate:"), "{asked}");
     assert!(answered.contains("by the CA of another cluster"), "{answered}");
 }
 
@@ -92,11 +92,11 @@ async fn an_expired_certificate_is_named_on_both_sides() {
     let authority = Authority::make(CLUSTER).unwrap();
     let (expired, two) = (node_of(&authority, 1, 1_600_000_000), node_of(&authority, 2, FAR));
     let [asked, answered] = errors(meet(&expired, &two, 2).await);
-    assert!(asked.contains("finds this node's certificate expired"), "{asked}");
+    assert!(asked.contains("rejects this node's certificate as expired"), "{asked}");
     assert!(answered.contains("has expired"), "{answered}");
     let [asked, answered] = errors(meet(&two, &expired, 1).await);
     assert!(asked.contains("has expired"), "{asked}");
-    assert!(answered.contains("finds this node's certificate expired"), "{answered}");
+    assert!(answered.contains("rejects this node's certificate as expired"), "{answered}");
 }
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! What the archive needs of an index. Nothing is only in it.
+//! The interface of the archive's index. An index holds only derived data, and can be rebuilt from the segments.
 
 use tandem_state::archive::{ArchiveRecord, Fact, Stream};
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
@@ -15,7 +15,7 @@ pub(crate) struct Indexed {
     pub(crate) by: By,
 }
 
-/// By what a record is found, beside its number.
+/// The keys by which a record is indexed, besides its sequence number.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum By {
     Cdr {
@@ -26,7 +26,7 @@ pub(crate) enum By {
     },
     Event(EventId),
     Audit,
-    /// The so many-th of its account.
+    /// A ledger entry, with its number within the account.
     Entry {
         tenant: TenantId,
         number: u64,
@@ -46,13 +46,13 @@ impl From<&ArchiveRecord> for By {
     }
 }
 
-/// Which CDRs are asked for, newest first.
+/// A range of CDRs, newest first.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct CdrRange {
     pub(crate) tenant: Option<TenantId>,
     pub(crate) since: Option<ClusterTime>,
     pub(crate) until: Option<ClusterTime>,
-    /// Only those before this one in the list's order.
+    /// Only CDRs whose start time and sequence number sort below these.
     pub(crate) before: Option<(ClusterTime, u64)>,
 }
 
@@ -60,17 +60,17 @@ pub(crate) struct CdrRange {
 pub(crate) trait Index: Send + Sync {
     /// Adds records in order.
     fn put(&self, records: &[Indexed]) -> Result<(), ArchiveError>;
-    /// The oldest and the next number that the index has of a stream.
+    /// The oldest and the next sequence number of a stream in the index.
     fn range(&self, stream: Stream) -> Result<(u64, u64), ArchiveError>;
-    /// Where a record stands.
+    /// The location of a record in the segments.
     fn location(&self, stream: Stream, seq: u64) -> Result<Option<Location>, ArchiveError>;
-    /// Starts and numbers of CDRs, newest start first.
+    /// Start times and sequence numbers of CDRs, newest start first.
     fn cdrs(&self, range: &CdrRange, limit: usize) -> Result<Vec<(ClusterTime, u64)>, ArchiveError>;
-    /// Numbers of a call's CDRs, by attempt.
+    /// Sequence numbers of a call's CDRs, by attempt.
     fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError>;
-    /// Numbers of an account's ledger entries, newest first: those before the so many-th.
+    /// Sequence numbers of an account's ledger entries below entry number `before`, newest first.
     fn ledger(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError>;
-    /// Events after a place, oldest first.
+    /// The events after an id, oldest first.
     fn events_after(&self, after: Option<EventId>, limit: usize)
     -> Result<Vec<(EventId, u64)>, ArchiveError>;
     /// The oldest event.

@@ -1,7 +1,7 @@
-//! The way from apply to the archive's thread: bounded, and lazy.
+//! The bounded, batching queue from `apply` to the archive's writer thread.
 //!
-//! Nothing waits for a record but readers, so the thread is not woken for each: it lets records gather for
-//! [`GATHER`], and is hurried by a reader, a sync, or a queue that fills up.
+//! Only readers wait for a record, so the thread does not write each one at once. It collects records for
+//! [`BATCH_DELAY`], unless a reader, a sync or a large batch wakes it early.
 
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -10,13 +10,12 @@ use tokio::sync::oneshot;
 
 use super::store::Written;
 
-/// See the module.
 #[derive(Default)]
 pub(crate) struct Queue {
     waiting: Mutex<Waiting>,
     work: Condvar,
     room: Condvar,
-    /// [`Queue::work`] for a task.
+    /// The async equivalent of [`Queue::has_work`], for simulation.
     #[cfg(feature = "faults")]
     hurried: tokio::sync::Notify,
 }
@@ -28,30 +27,30 @@ struct Waiting {
     closed: bool,
 }
 
-/// What the thread takes at once.
+/// The work that the thread takes at once.
 #[derive(Default)]
 pub(crate) struct Round {
-    /// What each log entry made, in order.
+    /// The records of each Raft log entry, in order.
     pub(crate) appends: Vec<Vec<Written>>,
-    /// Who wants to hear that all of it is durable.
+    /// Callers waiting until these records are durable.
     pub(crate) syncs: Vec<oneshot::Sender<Result<(), String>>>,
-    /// Who waits for the thread's end.
+    /// The caller waiting for the thread to exit.
     pub(crate) stop: Option<oneshot::Sender<()>>,
 }
 
-/// The thread has ended.
+/// The thread has exited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Closed;
 
-/// How long records gather.
+/// How long records collect before they are written.
 const GATHER: Duration = Duration::from_millis(200);
-/// Entries' records that are worth a round of their own.
+/// A batch with the records of this many log entries is written at once.
 const ENOUGH: usize = 512;
-/// Entries' records that may wait for the disk before apply waits too.
+/// `apply` blocks when the records of this many log entries are queued.
 const WAITING_MAX: usize = 4096;
 
 impl Queue {
-    /// Adds what one entry made; waits while the queue is full.
+    /// Adds the records of one log entry. Blocks while the queue is full.
     pub(crate) fn push(&self, written: Vec<Written>) -> Result<(), Closed> {
         let full = |waiting: &mut Waiting| waiting.round.appends.len() >= WAITING_MAX && !waiting.closed;
         let waiting = self.room.wait_while(self.lock(), full);
@@ -68,12 +67,12 @@ impl Queue {
         Ok(())
     }
 
-    /// Asks for everything so far to be made durable.
+    /// Requests that everything queued so far be made durable.
     pub(crate) fn sync(&self, tell: oneshot::Sender<Result<(), String>>) -> Result<(), Closed> {
         self.ask(|round| round.syncs.push(tell))
     }
 
-    /// Asks the thread to end.
+    /// Requests that the thread exit.
     pub(crate) fn stop(&self, tell: oneshot::Sender<()>) -> Result<(), Closed> {
         self.ask(|round| round.stop = Some(tell))
     }
@@ -89,7 +88,7 @@ impl Queue {
         Ok(())
     }
 
-    /// Somebody waits for what is in here.
+    /// Wakes the thread early, because a reader waits for queued records.
     pub(crate) fn hurry(&self) {
         let mut waiting = self.lock();
         if !waiting.round.is_empty() {
@@ -104,7 +103,7 @@ impl Queue {
         self.hurried.notify_one();
     }
 
-    /// The side of a task: returns when there may be a round's worth of work.
+    /// For simulation: returns when a batch may be ready.
     #[cfg(feature = "faults")]
     pub(crate) async fn gathered(&self) {
         let hurry = async {
@@ -115,7 +114,7 @@ impl Queue {
         let _ = tokio::time::timeout(GATHER, hurry).await;
     }
 
-    /// The thread's side: waits for a round's worth of work.
+    /// Blocks until a batch is ready, and takes it.
     pub(crate) fn take(&self) -> Round {
         let waiting = self.work.wait_while(self.lock(), |waiting| waiting.round.is_empty());
         let waiting = waiting.unwrap_or_else(PoisonError::into_inner);
@@ -126,7 +125,7 @@ impl Queue {
         std::mem::take(&mut waiting.round)
     }
 
-    /// What there is, after at most this long.
+    /// Takes the queued work, waiting at most `timeout` for there to be any.
     pub(crate) fn take_within(&self, patience: Duration) -> Round {
         let waited = self.work.wait_timeout_while(self.lock(), patience, |waiting| waiting.round.is_empty());
         let (mut waiting, _) = waited.unwrap_or_else(PoisonError::into_inner);
@@ -135,7 +134,7 @@ impl Queue {
         std::mem::take(&mut waiting.round)
     }
 
-    /// The thread ends: nobody is taken any more, and nobody is left waiting.
+    /// Called when the thread exits: rejects further work, and releases all waiters.
     pub(crate) fn close(&self) {
         let mut waiting = self.lock();
         waiting.closed = true;

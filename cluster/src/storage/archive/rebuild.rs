@@ -1,6 +1,6 @@
-//! Makes an index from the segments, a piece at a time, between the rounds of the archive's thread: so apply goes on.
+//! Rebuilds the index from the segments. The writer thread does one chunk between batches, so `apply` continues.
 //!
-//! Until it is done the index answers nothing, and readers are told how far it is ([`ArchiveError::Rebuilding`]).
+//! Until the rebuild is done, reads that need the index get [`ArchiveError::Rebuilding`] with the progress.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,32 +15,32 @@ use super::record::{Each, STREAMS, Stored};
 use super::sled_index::SledIndex;
 use crate::storage::segment::{Cursor, Passed, Segments};
 
-/// See the module.
+/// An index rebuild in progress.
 pub(crate) struct Rebuild {
     directory: PathBuf,
     work: Work,
 }
 
 enum Work {
-    /// The index can't be had now.
+    /// No index is available. Create one at this time.
     Wait(Instant),
-    /// From an index that may have something, to all that is written.
+    /// Indexing the records that `index` lacks.
     Index { index: Arc<SledIndex>, cursors: Each<Cursor>, already: u64 },
 }
 
-/// What came of a step.
+/// The result of one step.
 pub(crate) enum Step {
-    /// So much of a hundred is done; go on, after this long.
+    /// The percentage done, and the delay before the next step.
     On(u8, Duration),
-    /// The index has everything.
+    /// The index is complete.
     Done(Arc<SledIndex>),
 }
 
-/// A disk that gave no index is asked again after this.
+/// The delay before a new index is created, and between failed attempts.
 const AGAIN: Duration = Duration::from_secs(2);
 
 impl Rebuild {
-    /// Goes on with an index that is behind.
+    /// Catches up an index that is behind the segments.
     pub(crate) fn of(
         index: Arc<SledIndex>,
         directory: &Path,
@@ -50,20 +50,20 @@ impl Rebuild {
         Ok(Rebuild { directory: directory.to_owned(), work })
     }
 
-    /// Makes one anew, after a pause: who reads the old one lets it go first. It has lost its place at once.
+    /// Discards the index at once, and starts an empty one after a delay in which readers release the old one.
     pub(crate) fn anew(directory: &Path) -> Rebuild {
         if let Err(error) = SledIndex::set_aside(directory) {
-            tracing::warn!(%error, "an index that is of no use stays where it is for now");
+            tracing::warn!(%error, "cannot move the unusable archive index out of the way");
         }
         Rebuild { directory: directory.to_owned(), work: Work::Wait(Instant::now() + AGAIN) }
     }
 
-    /// Does a piece of it.
+    /// Indexes one chunk of each stream.
     pub(crate) fn step(&mut self, stores: &[Segments]) -> Step {
         match self.try_step(stores) {
             Ok(step) => step,
             Err(error) => {
-                tracing::warn!(%error, "the archive's index can't be made now");
+                tracing::warn!(%error, "cannot rebuild the archive's index; retrying");
                 self.work = Work::Wait(Instant::now() + AGAIN);
                 Step::On(0, AGAIN)
             }
@@ -111,7 +111,7 @@ impl Work {
     }
 }
 
-/// What the index needs of records.
+/// Builds the index entries of records.
 pub(crate) fn indexed(stream: Stream, passed: Vec<Passed>) -> Result<Vec<Indexed>, ArchiveError> {
     let of = |record: Passed| {
         let by = By::from(&Stored(record.payload).decode()?);
@@ -157,7 +157,7 @@ mod tests {
         store.sync_handle().close().await;
     }
 
-    /// Asks until the index is there; what it answers before says how far it is.
+    /// Polls until the index is ready. Returns the number of `Rebuilding` errors, and the first page.
     fn when_there(archive: &Archive) -> (usize, Page<AuditRecord>) {
         let mut told = 0;
         let deadline = Instant::now() + Duration::from_secs(60);
@@ -167,7 +167,7 @@ mod tests {
                 Err(ArchiveError::Rebuilding { percent }) if percent <= 100 => told += 1,
                 Err(error) => panic!("{error}"),
             }
-            assert!(Instant::now() < deadline, "the index is never there");
+            assert!(Instant::now() < deadline, "the rebuild timed out");
             std::thread::sleep(Duration::from_millis(10));
         }
     }
@@ -197,7 +197,7 @@ mod tests {
     async fn an_index_that_was_ahead_of_its_records_is_not_believed_by_the_next_start_either() {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path(), 10).await;
-        // A power cut took the records and left the index; the same numbers come again, at other places.
+        // A power cut lost the records but not the index. The same sequence numbers are reused at other locations.
         std::fs::remove_dir_all(dir.path().join("audit")).unwrap();
         let mut store = open(dir.path());
         for seq in 0..12 {

@@ -1,17 +1,17 @@
-//! A record as it is stored and fetched: the chain up to it, then its bytes.
+//! The form in which a record is stored and replicated: its chain hash, then its encoding.
 
 use tandem_state::archive::{ArchiveRecord, Stream};
 
 use super::ArchiveError;
 use crate::version::read_stored;
 
-/// The streams, in the order in which tables hold them.
+/// The streams, in the order of [`PerStream`] arrays.
 pub(crate) const STREAMS: [Stream; 4] = [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger];
 
-/// Something for each of them.
+/// One value for each stream.
 pub(crate) type Each<T> = [T; STREAMS.len()];
 
-/// A stream's place in tables.
+/// A stream's index in a [`PerStream`] array.
 pub(crate) fn ordinal(stream: Stream) -> usize {
     match stream {
         Stream::Cdrs => 0,
@@ -31,7 +31,7 @@ pub(crate) fn directory(stream: Stream) -> &'static str {
     }
 }
 
-/// What a segment holds for one record: 32 bytes of chain including it, then the record.
+/// The segment payload of one record: the 32-byte chain hash that includes the record, then the record.
 #[derive(Debug, Clone)]
 pub(crate) struct Stored(pub(crate) Vec<u8>);
 

@@ -1,7 +1,8 @@
-//! The index in sled. Its flush does not survive a power loss, so it is rebuilt whenever it is behind or damaged.
+//! The index in sled. Its flushes do not survive a power loss, so it is rebuilt whenever it is behind or corrupt.
 //!
-//! Keys: `L stream seq` -> location; `T tenant start seq`, `A start seq` (CDRs by time); `C call attempt seq`;
-//! `G tenant entry` -> seq (the ledger); `E position index` -> seq; `N stream` -> next number. Numbers are big endian, so that order is order.
+//! Keys: `L stream seq` -> location; `T tenant start seq`, `A start seq` (CDRs by time); `C call attempt seq`; `G
+//! tenant entry` -> seq (the ledger); `E position index` -> seq; `N stream` -> next number. Numbers are big endian, so
+//! that keys sort numerically.
 
 use std::path::Path;
 use std::time::Duration;
@@ -16,34 +17,34 @@ use super::record::ordinal;
 use crate::storage::segment::Location;
 use crate::version::read_stored;
 
-/// sled, one tree.
+/// The index, in a single sled tree.
 #[derive(Debug)]
 pub(crate) struct SledIndex {
     db: sled::Db,
 }
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
-/// An index may always take this much.
+/// An index below this size never counts as bloated.
 const BLOATED_BYTES: u64 = 256 * 1024 * 1024;
 
 fn config(directory: &Path) -> sled::Config {
     sled::Config::new().path(directory).cache_capacity(CACHE_BYTES).flush_every_ms(Some(1000))
 }
 
-/// sled panics on some damage and on some errors of the disk. Nothing is only in it, so that counts as an error too.
+/// sled panics on some corruption and disk errors. The index can be rebuilt, so a panic is treated as an error.
 fn guarded<T>(work: impl FnOnce() -> sled::Result<T>) -> Result<T, ArchiveError> {
     match std::panic::catch_unwind(std::panic::AssertUnwindSafe(work)) {
         Ok(done) => done.map_err(failed),
-        Err(_) => Err(ArchiveError::Storage("the index's library panicked".into())),
+        Err(_) => Err(ArchiveError::Storage("the index database (sled) panicked".into())),
     }
 }
 
 impl SledIndex {
-    /// Opens or makes the index.
+    /// Opens or creates the index.
     pub(crate) fn open(directory: &Path) -> Result<SledIndex, ArchiveError> {
         let mut opened = guarded(|| config(directory).open());
         for _ in 0..20 {
-            // An index that was closed a moment ago in this process lets its lock go a little later.
+            // An index that this process has just closed releases its file lock with a delay.
             if opened.is_ok() || !directory.exists() {
                 break;
             }
@@ -53,13 +54,13 @@ impl SledIndex {
         Ok(SledIndex { db: opened? })
     }
 
-    /// Removes what was set aside.
+    /// Deletes the index that [`SledIndex::discard`] moved away.
     pub(crate) fn forget_aside(directory: &Path) -> std::io::Result<()> {
         remove(&directory.with_extension("old"))
     }
 
-    /// Takes an index that is of no use from its place, and durably: whoever starts next must not believe it, for it may
-    /// name places that other records have by then. Who reads it still can.
+    /// Durably renames an unusable index. The next start must not use it, because its locations may by then hold other
+    /// records. Current readers can still use it.
     pub(crate) fn set_aside(directory: &Path) -> std::io::Result<()> {
         Self::forget_aside(directory)?;
         if directory.exists() {
@@ -68,14 +69,14 @@ impl SledIndex {
         directory.parent().map_or(Ok(()), |parent| std::fs::File::open(parent)?.sync_all())
     }
 
-    /// Removes what is there and makes an empty one.
+    /// Deletes any existing index and creates an empty one.
     pub(crate) fn anew(directory: &Path) -> Result<SledIndex, ArchiveError> {
         let removed = remove(&directory.with_extension("old")).and_then(|()| remove(directory));
         removed.map_err(|e| ArchiveError::Storage(format!("{}: {e}", directory.display())))?;
         SledIndex::open(directory)
     }
 
-    /// It takes much more room than the records that it is an index of.
+    /// Whether the index is much larger than the records that it covers.
     pub(crate) fn is_bloated(&self, records_bytes: u64) -> bool {
         let room = BLOATED_BYTES.saturating_add(records_bytes.saturating_mul(4));
         self.db.size_on_disk().is_ok_and(|bytes| bytes > room)

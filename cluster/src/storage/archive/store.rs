@@ -1,4 +1,4 @@
-//! The archive's writing side: apply hands records over, the [`writer`](super::writer) writes and indexes them.
+//! The archive's write side: `apply` queues records, and the [`writer`](super::writer) writes and indexes them.
 
 use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock};
@@ -21,7 +21,7 @@ use crate::storage::health::Health;
 use crate::storage::segment::{Cursor, Reader, SegmentError, Segments};
 use crate::storage::thread;
 
-/// What readers share with the thread.
+/// The state that readers share with the writer thread.
 pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
     readers: Each<Reader>,
@@ -31,31 +31,31 @@ pub(crate) struct ArchiveShared {
     pub(super) moved: Condvar,
 }
 
-/// Whether the index can be asked.
+/// Whether the index can be queried.
 #[derive(Debug)]
 pub(super) enum IndexState {
     Ready(Arc<SledIndex>),
-    /// So much of a hundred is done.
+    /// The percentage done.
     Rebuilding(u8),
     Closed,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Progress {
-    /// Hand-overs by apply, and those indexed.
+    /// The number of appends that `apply` has queued. `indexed` counts those completed.
     handed: u64,
     pub(super) indexed: u64,
     pub(super) failed: Option<String>,
 }
 
-/// Apply's end.
+/// The handle through which `apply` appends.
 pub(crate) struct ArchiveStore {
     heads: Each<StreamHead>,
     fetched_names: Names,
     shared: Arc<ArchiveShared>,
 }
 
-/// A record on its way to the disk.
+/// A record that is queued for writing.
 pub(crate) struct Written {
     pub(crate) stream: Stream,
     pub(crate) by: By,
@@ -63,7 +63,7 @@ pub(crate) struct Written {
 }
 
 impl ArchiveStore {
-    /// Opens or makes the archive in `path`, brings its index up to date and starts its thread.
+    /// Opens or creates the archive in `path`, updates its index and starts the writer thread.
     pub(crate) fn open(
         disk: &Arc<dyn Disk>,
         health: &Arc<Health>,
@@ -103,12 +103,12 @@ impl ArchiveStore {
         Archive { shared: Arc::clone(&self.shared) }
     }
 
-    /// A stream's head with everything handed over.
+    /// A stream's head, including queued records.
     pub(crate) fn head(&self, stream: Stream) -> StreamHead {
         self.heads.get(ordinal(stream)).copied().unwrap_or_default()
     }
 
-    /// Whether it has a stream's records up to where a snapshot says that it goes.
+    /// Checks that a stream has at least the `count` records that a snapshot requires.
     pub(crate) fn check_reaches(&self, stream: Stream, count: u64) -> Result<(), ArchiveError> {
         let found = self.head(stream).count;
         if found >= count {
@@ -117,7 +117,7 @@ impl ArchiveStore {
         Err(lacking(self.shared.reader(stream)?.directory(), found, count))
     }
 
-    /// Hands over what `apply` made. Records that are there already (after a restart) are skipped; a gap is an error.
+    /// Queues the records from `apply`. Skips records that are already stored, as after a restart. A gap is an error.
     pub(crate) fn append(&mut self, records: &[Archived]) -> Result<(), ArchiveError> {
         let mut written = Vec::new();
         for Archived { record, bytes } in records {
@@ -137,7 +137,7 @@ impl ArchiveStore {
         self.hand_over(written)
     }
 
-    /// Adds records that were fetched from a peer, whose chain was checked by the caller.
+    /// Appends records from a peer or a backup. Each must continue its stream's sequence and hash chain.
     pub(crate) fn append_fetched(
         &mut self,
         stream: Stream,
@@ -186,13 +186,13 @@ impl ArchiveStore {
         self.shared.queue.push(written).map_err(|_| closed())
     }
 
-    /// A handle that makes everything handed over so far durable.
+    /// A handle that can make all queued records durable.
     pub(crate) fn sync_handle(&self) -> ArchiveSync {
         ArchiveSync { shared: Arc::clone(&self.shared) }
     }
 }
 
-/// Records `from` up to `end` are gone, which is to be told where the rest lies.
+/// The error for the missing records `from..end` of the stream in `directory`.
 fn lacking(directory: &Path, from: u64, end: u64) -> ArchiveError {
     let what = format!("the records {from} to {}", end.saturating_sub(1));
     SegmentError::Missing { path: directory.to_owned(), what }.into()
@@ -233,7 +233,7 @@ impl ArchiveShared {
         }
     }
 
-    /// The index with everything that was handed over before this call.
+    /// The index, after waiting for it to include the records queued before this call.
     pub(crate) fn index_now(&self) -> Result<Arc<dyn Index>, ArchiveError> {
         let index = self.index()?;
         self.wait_indexed();
@@ -246,7 +246,7 @@ impl ArchiveShared {
         *self.index.write().unwrap_or_else(PoisonError::into_inner) = state;
     }
 
-    /// How far the index is, while it is made anew.
+    /// The percentage done, if the index is being rebuilt.
     pub(crate) fn rebuilding(&self) -> Option<u8> {
         match &*self.index.read().unwrap_or_else(PoisonError::into_inner) {
             IndexState::Rebuilding(percent) => Some(*percent),
@@ -258,7 +258,7 @@ impl ArchiveShared {
         self.readers.get(ordinal(stream)).ok_or_else(closed)
     }
 
-    /// The stored record of a number.
+    /// The stored record with this sequence number.
     pub(crate) fn stored(&self, stream: Stream, seq: u64) -> Result<Stored, ArchiveError> {
         match self.index()?.location(stream, seq)? {
             Some(location) => Ok(Stored(self.reader(stream)?.read(location)?)),
@@ -291,7 +291,7 @@ impl ArchiveShared {
         Ok(found)
     }
 
-    /// Waits (a little) until everything that was handed over before this call can be found.
+    /// Waits, for at most 2 s, until the records queued before this call are indexed.
     pub(crate) fn wait_indexed(&self) {
         self.queue.hurry();
         let progress = self.progress();
@@ -311,7 +311,7 @@ fn reader_array(stores: &[Segments]) -> Result<Each<Reader>, ArchiveError> {
     readers.try_into().map_err(|_| ArchiveError::Storage("a stream is missing".into()))
 }
 
-/// A stream's head by its last record.
+/// Derives a stream's head from its last record.
 fn last_head(store: &Segments) -> Result<StreamHead, ArchiveError> {
     let last = store.next().saturating_sub(1).max(store.oldest());
     let passed = store.reader().pass(&mut Cursor::at(last))?.pop();
@@ -319,19 +319,19 @@ fn last_head(store: &Segments) -> Result<StreamHead, ArchiveError> {
     Ok(StreamHead { count: store.next(), chain: chain.unwrap_or_default() })
 }
 
-/// A difference that is made up for before the node starts.
+/// An index that lags by at most this many records catches up before the node starts.
 const STEP_AT_START: u64 = 20_000;
 
-/// The index as it is, brought up to date if that is quick; else its rebuilding begins. That it can't be opened or
-/// fails is no reason for a node not to start.
+/// Opens the index and catches it up if that is quick. Otherwise starts a background rebuild. A broken index never
+/// prevents the node from starting.
 fn open_index(path: &Path, stores: &[Segments]) -> (IndexState, Option<Rebuild>) {
-    // What a process set aside and did not come to replace.
+    // An earlier process may have discarded an index and exited before deleting it.
     if let Err(error) = SledIndex::forget_aside(path) {
-        tracing::warn!(%error, "an index that was set aside stays");
+        tracing::warn!(%error, "cannot delete a discarded archive index");
     }
     let opened = SledIndex::open(path).and_then(|index| fit(Arc::new(index), path, stores));
     opened.unwrap_or_else(|error| {
-        tracing::warn!(%error, "the archive's index is of no use and is made anew");
+        tracing::warn!(%error, "the archive's index is unusable; rebuilding it");
         (IndexState::Rebuilding(0), Some(Rebuild::anew(path)))
     })
 }
@@ -345,22 +345,22 @@ fn fit(
     for (stream, store) in STREAMS.into_iter().zip(stores) {
         let (oldest, next) = index.range(stream)?;
         if next > store.next() || (oldest < next && oldest > store.oldest()) {
-            return Err(ArchiveError::Storage(format!("it does not fit the {stream:?} that there are")));
+            return Err(ArchiveError::Storage(format!("the index does not match the stored {stream:?}")));
         }
         behind += store.next() - next.max(store.oldest());
     }
     if index.is_bloated(stores.iter().map(Segments::bytes).sum()) {
-        return Err(ArchiveError::Storage("it takes more room than what it is an index of".into()));
+        return Err(ArchiveError::Storage("the index is much larger than the records".into()));
     }
     let mut rebuild = Rebuild::of(Arc::clone(&index), path, stores)?;
     if behind > STEP_AT_START {
-        tracing::warn!(records = behind, "the archive's index is behind and is made up while the node works");
+        tracing::warn!(records = behind, "the archive's index is behind; updating it in the background");
         return Ok((IndexState::Rebuilding(0), Some(rebuild)));
     }
-    // Each step takes a chunk of a file: it ends.
+    // Each step consumes a chunk of a file, so the loop terminates.
     while let Step::On(_, pause) = rebuild.step(stores) {
         if !pause.is_zero() {
-            return Err(ArchiveError::Storage("it can't be brought up to date".into()));
+            return Err(ArchiveError::Storage("cannot update the index".into()));
         }
     }
     Ok((IndexState::Ready(index), None))

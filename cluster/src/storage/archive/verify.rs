@@ -1,4 +1,5 @@
-//! Is this node's archive whole? Every record is read and its chain checked, those that were found good but once.
+//! Verifies this node's archive by reading every record and checking the hash chain. Each process verifies a record
+//! only once.
 
 use std::sync::{Mutex, TryLockError};
 
@@ -9,16 +10,16 @@ use super::store::ArchiveShared;
 use super::{ArchiveError, record};
 use crate::storage::segment::Cursor;
 
-/// How far the streams were found whole.
+/// How far each stream has been verified.
 #[derive(Debug, Default)]
 pub(crate) struct Checked(Mutex<Each<Option<(Cursor, StreamHead)>>>);
 
-/// What is said while it is being read.
+/// The answer while a verification is in progress.
 pub(crate) const READING: &str = "is still reading its archive: ask again in a moment";
 
 impl ArchiveShared {
-    /// Reads what is new since the last check. The heads of what this node holds from each stream's beginning on. One
-    /// reads at a time: others are told to ask again, so that none holds a thread while it waits.
+    /// Verifies the records added since the last call, and returns the verified stream heads. Concurrent callers get an
+    /// error and must retry, so that they do not block threads.
     pub(crate) fn check_whole(&self) -> Result<Each<StreamHead>, String> {
         let mut checked = match self.checked.0.try_lock() {
             Ok(checked) => checked,
@@ -53,7 +54,7 @@ impl ArchiveShared {
                 *head = head.after(stored.record());
                 if stored.chain() != Some(head.chain) {
                     let name = record::directory(stream);
-                    let why = format!("the chain of {name} breaks at record {}", passed.number);
+                    let why = format!("the hash chain of {name} breaks at record {}", passed.number);
                     return Err(ArchiveError::Storage(why));
                 }
             }

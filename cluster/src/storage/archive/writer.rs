@@ -1,4 +1,4 @@
-//! The archive's thread: writes what apply handed over to the segments, then indexes it.
+//! The archive's writer thread: writes queued records to the segments, then indexes them.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -16,23 +16,23 @@ use crate::storage::health::{Health, Part};
 use crate::storage::segment::{Cursor, Segments};
 use crate::storage::thread::Worker;
 
-/// One segment store per stream, and whom to tell.
+/// Owns one segment store per stream.
 pub(crate) struct Writer {
     pub(crate) stores: Vec<Segments>,
     pub(crate) shared: Arc<ArchiveShared>,
     pub(crate) health: Arc<Health>,
     pub(crate) index_at: PathBuf,
-    /// While the index is behind or of no use.
+    /// Set while the index is behind or unusable.
     pub(crate) rebuild: Option<Rebuild>,
 }
 
-/// Bytes of a stream that are written and not synced, at most: they are kept in memory.
+/// A stream is synced once it has more unsynced bytes than this, because they are kept in memory.
 const UNSYNCED_MAX: usize = 1024 * 1024;
 
 impl Worker for Writer {
     const NAME: &'static str = "archive";
 
-    /// Serves until told to stop; while an index is made it waits for work no longer than that takes.
+    /// Runs until it is stopped. During an index rebuild, it waits for records only until the next step is due.
     fn run(mut self) {
         let mut patience = Duration::ZERO;
         loop {
@@ -70,7 +70,7 @@ impl Writer {
         let handed = appends.len() as u64;
         let result = self.write(appends, !syncs.is_empty() || stop.is_some()).map_err(|e| e.to_string());
         if let Err(why) = &result {
-            tracing::error!(why, "the archive can't be written");
+            tracing::error!(why, "cannot write the archive");
         }
         let mut progress = self.shared.progress();
         progress.indexed += handed;
@@ -84,7 +84,7 @@ impl Writer {
         stop
     }
 
-    /// A piece of an index's rebuilding. How long the next may wait.
+    /// Does one step of an index rebuild. Returns the delay before the next step.
     fn rebuild_some(&mut self) -> Duration {
         let Some(rebuild) = &mut self.rebuild else { return Duration::ZERO };
         match rebuild.step(&self.stores) {
@@ -93,7 +93,7 @@ impl Writer {
                 pause
             }
             Step::Done(index) => {
-                tracing::warn!("the archive's index is whole again");
+                tracing::warn!("the archive's index is rebuilt");
                 self.shared.set_index(IndexState::Ready(index));
                 self.rebuild = None;
                 Duration::ZERO
@@ -101,14 +101,14 @@ impl Writer {
         }
     }
 
-    /// Adds to the index. One that refuses is of no use any more.
+    /// Adds records to the index. If that fails, discards the index and rebuilds it.
     fn index(&mut self, records: &[Indexed]) {
         if self.rebuild.is_some() || records.is_empty() {
             return;
         }
         let put = self.shared.index().and_then(|index| index.put(records));
         if let Err(error) = put {
-            tracing::error!(%error, "the archive's index fails and is made anew while the node works");
+            tracing::error!(%error, "the archive's index failed; rebuilding it in the background");
             metrics::counter!("tandem_archive_index_lost_total").increment(1);
             self.shared.set_index(IndexState::Rebuilding(0));
             self.rebuild = Some(Rebuild::anew(&self.index_at));
@@ -138,8 +138,8 @@ impl Writer {
         self.follow_moves()
     }
 
-    /// Records that went to a new file are found there, those of earlier rounds too. A rebuilding index may have their
-    /// old places: it begins anew.
+    /// Reindexes records that moved to a new file after a failed sync, including those of earlier batches. A rebuild in
+    /// progress may have indexed their old locations, so it restarts.
     fn follow_moves(&mut self) -> Result<(), ArchiveError> {
         let mut again = Vec::new();
         for (stream, store) in STREAMS.into_iter().zip(&mut self.stores) {

@@ -1,9 +1,8 @@
-//! A disk that does what disks do wrong, switched while it runs: full, slow, failing, and losing at a crash what was
-//! never synced. Test builds only.
+//! Disk fault injection for test builds, switchable at run time: full disk, slow or failing syncs, and power cuts.
 //!
-//! It keeps account of what a power cut would leave: of each file the bytes of its last good sync, of each directory the
-//! names of its last. A failed sync drops what was written since the last good one *for good*, as Linux does: later
-//! syncs of that file report success and save nothing of it.
+//! It tracks what a power cut would leave: each file's bytes and each directory's names as of the last successful sync.
+//! As on Linux, a failed sync *permanently* drops the data written since the last successful one. Later syncs of that
+//! file report success but do not save that data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -13,7 +12,7 @@ use std::time::Duration;
 
 use super::{Disk, DiskFile, system};
 
-/// The switch. Clones are handles of the same.
+/// Controls the faults. Clones share the same state.
 #[derive(Debug, Clone, Default)]
 pub struct Faults(Arc<Mutex<State>>);
 
@@ -25,18 +24,18 @@ struct State {
     idle_syncs: bool,
     frozen: bool,
     files: BTreeMap<PathBuf, Account>,
-    /// Files whose names no sync of their directory has seen.
+    /// Files whose directory entries are not synced yet.
     unnamed: BTreeSet<PathBuf>,
 }
 
 type Account = Arc<Mutex<Kept>>;
 
-/// What a power cut leaves of a file.
+/// How much of a file survives a power cut.
 #[derive(Debug, Clone, Copy, Default)]
 struct Kept {
     written: u64,
     synced: u64,
-    /// A sync failed: nothing beyond `synced` is kept, until it is written again.
+    /// A sync failed. Nothing beyond `synced` survives until it is rewritten.
     spoilt: bool,
 }
 
@@ -69,12 +68,12 @@ const ENOSPC: i32 = 28;
 const EIO: i32 = 5;
 
 impl Faults {
-    /// Nothing can be written (`true`), or it can again.
+    /// While set, writes fail with `ENOSPC`.
     pub fn full(&self, full: bool) {
         self.state().full = full;
     }
 
-    /// Each sync takes so long.
+    /// Delays each sync.
     pub fn slow_sync(&self, delay: Duration) {
         self.state().sync_delay = delay;
     }
@@ -83,23 +82,23 @@ impl Faults {
         self.state().sync_delay
     }
 
-    /// The next syncs fail.
+    /// Fails the next `count` syncs.
     pub fn fail_syncs(&self, count: u32) {
         self.state().failing_syncs = count;
     }
 
-    /// Syncs say that they went well and do nothing (`true`), as on a disk that lies, or they work.
+    /// While set, syncs report success without doing anything.
     pub fn ignore_syncs(&self, ignore: bool) {
         self.state().idle_syncs = ignore;
     }
 
-    /// Nothing reaches the disk any more (`true`): a process that is killed does no work at its end, as its destructors would.
+    /// While set, nothing reaches the disk. This models a killed process, whose destructors do not run.
     pub fn freeze(&self, frozen: bool) {
         self.state().frozen = frozen;
     }
 
-    /// What a power cut does to the files: what was never synced is gone, but for the first `torn` bytes of each tail.
-    /// Their process must be ended, or must not touch them again, by who calls this.
+    /// Simulates a power cut: drops unsynced data, except the first `torn` bytes of each file's unsynced tail. The
+    /// caller must ensure that the files' owner does not touch them again.
     pub fn cut_power(&self, torn: u64) -> io::Result<()> {
         let (files, unnamed) = {
             let mut state = self.state();
@@ -115,7 +114,7 @@ impl Faults {
         Ok(())
     }
 
-    /// The system's disk with these faults.
+    /// The real file system with these faults injected.
     pub(crate) fn disk(&self) -> Arc<dyn Disk> {
         Arc::new(FaultyDisk { below: system(), faults: self.clone() })
     }
@@ -132,9 +131,9 @@ impl Faults {
         if self.state().frozen { Err(io::Error::from_raw_os_error(EIO)) } else { Ok(()) }
     }
 
-    /// Whether the sync that begins now fails, once it took its time.
+    /// Waits for the sync delay, then returns whether this sync fails.
     fn sync_fails(&self) -> bool {
-        // On a simulated machine its own time passes ([`crate::sim::sync_takes_time`]).
+        // In simulation, virtual time passes instead ([`crate::sim::sync_takes_time`]).
         if !crate::storage::thread::is_simulated() {
             std::thread::sleep(self.sync_delay());
         }
@@ -233,7 +232,7 @@ impl DiskFile for FaultyFile {
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.faults.alive()?;
         if let Err(full) = self.faults.room() {
-            // A full disk takes some of it.
+            // A full disk accepts part of the write.
             self.below.write_at(offset, bytes.get(..bytes.len() / 2).unwrap_or_default())?;
             return Err(full);
         }

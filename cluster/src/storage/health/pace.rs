@@ -1,23 +1,23 @@
-//! When flushes are called slow, and when that is over.
+//! Decides, with hysteresis, whether the disk's flushes are slow.
 
 use std::time::Duration;
 
-/// A count of slow and of fast flushes in a row.
+/// Counts consecutive flushes that contradict the current state.
 #[derive(Debug, Default)]
 pub(crate) struct Pace {
     slow: bool,
     in_a_row: u32,
 }
 
-/// A flush that takes longer is slow: two fit into a lease's renewal and an election's time no more.
+/// A longer flush is slow: two of them no longer fit into a lease renewal or an election timeout.
 const LIMIT: Duration = Duration::from_millis(250);
-/// Slow ones in a row that raise the alarm.
+/// The consecutive slow flushes that raise the alarm.
 const ALARM: u32 = 3;
-/// Fast ones in a row that end it.
+/// The consecutive fast flushes that clear it.
 const ALL_CLEAR: u32 = 20;
 
 impl Pace {
-    /// Takes the next flush's length. Whether the disk counts as slow now.
+    /// Records a flush's duration. Returns whether the disk now counts as slow.
     pub(crate) fn measured(&mut self, took: Duration) -> bool {
         let against = (took > LIMIT) != self.slow;
         self.in_a_row = if against { self.in_a_row + 1 } else { 0 };
@@ -29,12 +29,12 @@ impl Pace {
         self.slow
     }
 
-    /// Whether it does, or its last flush was slow.
+    /// Whether the disk counts as slow, or its last flush was slow.
     pub(crate) fn is_slowing(&self) -> bool {
         self.slow || self.in_a_row > 0
     }
 
-    /// Whether it counts as slow.
+    /// Whether the disk counts as slow.
     pub(crate) fn is_slow(&self) -> bool {
         self.slow
     }

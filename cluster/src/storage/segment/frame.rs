@@ -1,18 +1,18 @@
-//! A record's frame: `magic u32 | len u32 | crc u32 | number u64 | durable u64 | payload`, little endian. The checksum
-//! covers everything but itself and the magic.
+//! A record's frame: `magic u32 | len u32 | crc u32 | number u64 | durable u64 | payload`, little endian. The CRC is
+//! seeded with the magic, and covers the other fields and the payload.
 
 /// Bytes before the payload.
 pub(crate) const HEADER: usize = 28;
-/// Longest payload that is written or believed.
+/// The longest payload that is written or accepted.
 pub(crate) const PAYLOAD_MAX: usize = 64 * 1024 * 1024;
 
 const RECORD: u32 = 0x54_4e_52_31;
 const MARK: u32 = 0x54_4e_4d_31;
 
-/// What a frame says.
+/// A decoded frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Frame<'a> {
-    /// The record's number; of a mark, that of the record that will follow.
+    /// The record's number. For a mark, the number of the next record.
     pub(crate) number: u64,
     /// All records below had been synced when this was written.
     pub(crate) durable: u64,
@@ -51,7 +51,7 @@ fn checksum(magic: u32, len: u32, number: u64, durable: u64, payload: &[u8]) -> 
     crc.finalize()
 }
 
-/// The frame at the start of `bytes`, or what is wrong there.
+/// Decodes the frame at the start of `bytes`.
 pub(crate) fn read(bytes: &[u8]) -> Result<Frame<'_>, &'static str> {
     let short = "the record is incomplete";
     let (magic, rest) = take_u32(bytes).ok_or(short)?;
@@ -63,7 +63,7 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Frame<'_>, &'static str> {
     let (number, rest) = take_u64(rest).ok_or(short)?;
     let (durable, rest) = take_u64(rest).ok_or(short)?;
     let size =
-        usize::try_from(len).ok().filter(|size| *size <= PAYLOAD_MAX).ok_or("its length is impossible")?;
+        usize::try_from(len).ok().filter(|size| *size <= PAYLOAD_MAX).ok_or("its length is invalid")?;
     let payload = rest.get(..size).ok_or(short)?;
     if crc != checksum(magic, len, number, durable, payload) {
         return Err("its checksum does not match");

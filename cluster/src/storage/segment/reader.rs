@@ -1,4 +1,4 @@
-//! Reading a store from beside its writer: single records by their place, or all from a number on.
+//! Reads a store concurrently with its writer: single records by location, or sequentially from a number.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::{Location, SegmentError, frame, scan};
 use crate::storage::disk::Disk;
 
-/// Files that a store's readers have open, by their first record.
+/// The files that a store's readers have open, by first record number.
 pub(crate) type Files = Arc<Mutex<BTreeMap<u64, Arc<File>>>>;
 
-/// Reads single records by their place.
+/// A read handle for a store.
 #[derive(Debug, Clone)]
 pub(crate) struct Reader {
     disk: Arc<dyn Disk>,
@@ -20,35 +20,35 @@ pub(crate) struct Reader {
     files: Files,
 }
 
-/// Where reading in order goes on.
+/// The position of a sequential read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Cursor {
-    /// The next record that is wanted.
+    /// The next record to return.
     number: u64,
-    /// In which file, at which byte, the record `reached` begins.
+    /// The file and byte offset at which record `reached` begins.
     segment: Option<u64>,
     offset: u64,
     reached: u64,
 }
 
 impl Cursor {
-    /// Begins with a record.
+    /// Starts at a record number.
     pub(crate) fn at(number: u64) -> Cursor {
         Cursor { number, segment: None, offset: 0, reached: 0 }
     }
 
-    /// Begins with a record whose place is known.
+    /// Starts at a record whose location is known.
     pub(crate) fn from(number: u64, location: Location) -> Cursor {
         Cursor { number, segment: Some(location.segment), offset: location.offset, reached: number }
     }
 
-    /// The next record that is wanted.
+    /// The next record to return.
     pub(crate) fn number(&self) -> u64 {
         self.number
     }
 }
 
-/// A record that was read in order.
+/// A record from a sequential read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Passed {
     pub(crate) number: u64,
@@ -59,7 +59,7 @@ pub(crate) struct Passed {
 /// Bytes read at once.
 const CHUNK: usize = 1024 * 1024;
 
-/// Open files that a reader keeps.
+/// The limit on open files that a store's readers cache.
 const FILES_MAX: usize = 32;
 
 impl Reader {
@@ -67,12 +67,12 @@ impl Reader {
         Reader { disk: Arc::clone(disk), directory: directory.to_owned(), files: Arc::clone(files) }
     }
 
-    /// Where its files are.
+    /// The store's directory.
     pub(crate) fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// About a chunk's worth of records from a place on, and moves the place behind them. None: nothing more is written.
+    /// Reads about one chunk of records and advances the cursor. An empty result means the end of the store.
     pub(crate) fn pass(&self, cursor: &mut Cursor) -> Result<Vec<Passed>, SegmentError> {
         let firsts = scan::list(&*self.disk, &self.directory)?;
         let mut passed = Vec::new();
@@ -91,7 +91,7 @@ impl Reader {
         Ok(passed)
     }
 
-    /// False when the last file has no more.
+    /// Returns false at the end of the last file.
     fn pass_chunk(
         &self,
         segment: u64,
@@ -108,7 +108,7 @@ impl Reader {
                 let frame = match frame::read(rest) {
                     Ok(frame) if frame.number == cursor.reached => frame,
                     Ok(_) => {
-                        what = "the record has another's number";
+                        what = "the record has the wrong number";
                         break;
                     }
                     Err(why) => {
@@ -155,19 +155,19 @@ impl Reader {
         Ok(bytes)
     }
 
-    /// The payload of the record at `location`, which was written.
+    /// The payload of the record at `location`, which must already be written.
     pub(crate) fn read(&self, location: Location) -> Result<Vec<u8>, SegmentError> {
         let path = scan::file_path(&self.directory, location.segment);
         let io = |e| SegmentError::io(&path, e);
         let size = usize::try_from(location.size)
             .ok()
             .filter(|size| *size <= frame::PAYLOAD_MAX + frame::HEADER)
-            .ok_or_else(|| SegmentError::rot(&path, location.offset, "its length is impossible"))?;
+            .ok_or_else(|| SegmentError::rot(&path, location.offset, "its length is invalid"))?;
         let mut bytes = vec![0; size];
         self.file(location.segment, &path)?.read_exact_at(&mut bytes, location.offset).map_err(io)?;
         match frame::read(&bytes) {
             Ok(found) if found.size == size && found.payload.is_some() => Ok(bytes.split_off(frame::HEADER)),
-            Ok(_) => Err(SegmentError::rot(&path, location.offset, "another record is here")),
+            Ok(_) => Err(SegmentError::rot(&path, location.offset, "a different record is at this offset")),
             Err(what) => Err(SegmentError::rot(&path, location.offset, what)),
         }
     }

@@ -1,4 +1,4 @@
-//! Opening a store: which files belong to it, what they hold, and where the last one ends.
+//! Scans a store when it is opened: lists its files, checks their records, and finds the end of the last file.
 
 use std::collections::VecDeque;
 use std::io::Read;
@@ -12,15 +12,15 @@ use crate::storage::disk::Disk;
 pub(crate) const FILE_HEADER: usize = 16;
 const FILE_MAGIC: [u8; 8] = *b"TANDEMS1";
 
-/// What a scan found of the last file.
+/// The result of scanning the last file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Tail {
     pub(crate) next: u64,
-    /// The records below this were vouched for by a later mark.
+    /// A later mark confirms that the records below this number are durable.
     pub(crate) durable: u64,
-    /// Where the last of these ends.
+    /// The end offset of the last durable record.
     pub(crate) offset: u64,
-    /// The frames behind it: of other records, and of marks, which were not synced either.
+    /// The frames after that offset, both records and marks. They may not have been synced.
     pub(crate) bytes: Vec<u8>,
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn first_record(directory: &Path) -> Option<Vec<u8>> {
     }
 }
 
-/// Scans a file that another follows: its records below that one's first were acknowledged, others don't count.
+/// Scans a file that is not the last. Its records below `next_file` were acknowledged, and later ones are ignored.
 pub(crate) fn sealed(
     disk: &dyn Disk,
     directory: &Path,
@@ -83,7 +83,7 @@ pub(crate) fn sealed(
     Ok(())
 }
 
-/// Scans the last file and cuts a torn tail. `None`: the file itself was torn while it was made, and is removed.
+/// Scans the last file and truncates a torn tail. Returns `None`, and removes the file, if its header is torn.
 pub(crate) fn last(
     disk: &dyn Disk,
     directory: &Path,
@@ -122,7 +122,7 @@ pub(crate) fn last(
 fn check_header(path: &Path, bytes: &[u8], first: u64) -> Result<(), SegmentError> {
     match bytes.get(..FILE_HEADER) {
         Some(header) if header == file_header(first) => Ok(()),
-        _ => Err(SegmentError::rot(path, 0, "the file header is not this file's")),
+        _ => Err(SegmentError::rot(path, 0, "the file header is invalid")),
     }
 }
 
@@ -132,9 +132,9 @@ struct Walked {
     offset: u64,
     problem: Option<&'static str>,
     durable: u64,
-    /// Where the last record ends that a mark vouches for.
+    /// The end offset of the last record that a mark covers.
     vouched_end: u64,
-    /// Records that none does, and where they end.
+    /// The numbers and end offsets of records that no mark covers.
     unmarked: VecDeque<(u64, u64)>,
 }
 
@@ -169,7 +169,7 @@ fn walk(bytes: &[u8], first: u64, limit: u64, visit: Visit<'_>) -> Result<Walked
         let found = match frame::read(rest) {
             Ok(found) if found.number == walked.next => found,
             Ok(_) => {
-                walked.problem = Some("the record has another's number");
+                walked.problem = Some("the record has the wrong number");
                 return Ok(walked);
             }
             Err(what) => {

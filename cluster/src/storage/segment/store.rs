@@ -1,4 +1,4 @@
-//! The store itself: one writer, no thread of its own; callers decide when to write and when to sync.
+//! The segment store. It has one writer and no thread of its own, so callers decide when to write and when to sync.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
@@ -9,13 +9,13 @@ use super::reader::{Files, Reader};
 use super::{SegmentError, frame, scan};
 use crate::storage::disk::{Disk, DiskFile, put_in_place};
 
-/// Called for each record that a scan passes: its number, its place, its payload.
+/// Called with the number, location and payload of each record that a scan reads.
 pub(super) type Visit<'a> = &'a mut dyn FnMut(u64, Location, &[u8]) -> Result<(), SegmentError>;
 
-/// Where a record stands.
+/// The location of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct Location {
-    /// The first record of its file.
+    /// The number of the first record in its file.
     #[n(1)]
     pub segment: u64,
     /// Where its frame begins.
@@ -26,17 +26,17 @@ pub(crate) struct Location {
     pub size: u64,
 }
 
-/// Records that went to another file, because a sync of theirs failed: where they were, and where they are.
+/// The old and new location of records that were rewritten to another file after a failed sync.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Moved {
-    /// The first of them.
+    /// The number of the first moved record.
     pub(crate) number: u64,
     from: (u64, u64),
     to: (u64, u64),
 }
 
 impl Moved {
-    /// Where a record stands now.
+    /// Translates a location from before the move.
     pub(crate) fn follow(&self, location: Location) -> Location {
         let ((from, begin), (to, begins)) = (self.from, self.to);
         if location.segment != from || location.offset < begin {
@@ -46,19 +46,19 @@ impl Moved {
     }
 }
 
-/// A store open for appending. Reading needs a [`Reader`], which other threads may have.
+/// A store that is open for appending. Other threads can read it through a [`Reader`].
 ///
-/// What is not synced yet is kept in memory, so a write that fails can be tried again, and a sync that fails is
-/// followed by a new file ([`Segments::take_moved`]). Callers try again, or give up.
+/// Unsynced data is kept in memory. A failed write can therefore be retried, and after a failed sync the data goes to a
+/// new file ([`Segments::take_moved`]). Callers decide whether to retry.
 #[derive(Debug)]
 pub(crate) struct Segments {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
     segment_bytes: u64,
-    /// First records of all files, the last of which is written to.
+    /// The first record number of each file. The last file is the one being written.
     firsts: Vec<u64>,
     file: Box<dyn DiskFile>,
-    /// Frames that are not synced; where they begin in the file; how many bytes of them the kernel has.
+    /// Unsynced frames. They start at file offset `pending_at`, and the kernel has the first `written` bytes.
     pending: Vec<u8>,
     pending_at: u64,
     written: usize,
@@ -72,13 +72,13 @@ pub(crate) struct Segments {
 }
 
 impl Segments {
-    /// Whether a store was ever made in `directory`.
+    /// Whether `directory` contains a store.
     pub(crate) fn exist(disk: &Arc<dyn Disk>, directory: &Path) -> bool {
         scan::list(&**disk, directory).is_ok_and(|firsts| !firsts.is_empty())
     }
 
-    /// Opens or makes the store in `directory`. With `all`, every record is visited and checked, else those of the last
-    /// file; earlier files are then checked as they are read.
+    /// Opens or creates the store in `directory`. With `scan_all`, every record is visited and checked. Otherwise only
+    /// the last file is, and earlier files are checked when they are read.
     pub(crate) fn open(
         disk: &Arc<dyn Disk>,
         directory: &Path,
@@ -91,7 +91,7 @@ impl Segments {
         let mut firsts = scan::list(&**disk, directory)?;
         if all {
             for (first, next) in firsts.iter().zip(firsts.iter().skip(1)) {
-                // A last file that was torn while it was made still tells where the one before it ended.
+                // Even a last file with a torn header shows, by its name, where the previous file ends.
                 scan::sealed(&**disk, directory, *first, *next, visit)?;
             }
         }
@@ -142,29 +142,29 @@ impl Segments {
         self.firsts.first().copied().unwrap_or(self.next)
     }
 
-    /// The file being written is long enough: [`Segments::roll`] is due.
+    /// Whether the current file has reached its size limit, so that [`Segments::roll`] is due.
     pub(crate) fn full(&self) -> bool {
         self.offset() >= self.segment_bytes && self.firsts.last().is_some_and(|first| *first < self.next)
     }
 
-    /// About how many bytes its files hold.
+    /// The approximate size of all files.
     pub(crate) fn bytes(&self) -> u64 {
         self.segment_bytes
             .saturating_mul(self.firsts.len().saturating_sub(1) as u64)
             .saturating_add(self.offset())
     }
 
-    /// Bytes that no sync has seen.
+    /// The number of unsynced bytes.
     pub(crate) fn unsynced(&self) -> usize {
         self.pending.len()
     }
 
-    /// The file's length with everything that is pending.
+    /// The file's length, including pending frames.
     fn offset(&self) -> u64 {
         self.pending_at + self.pending.len() as u64
     }
 
-    /// Takes a record; [`Segments::write`] hands it to the kernel.
+    /// Buffers a record. [`Segments::write`] passes it to the kernel.
     pub(crate) fn append(&mut self, payload: &[u8]) -> Result<Location, SegmentError> {
         if payload.len() > frame::PAYLOAD_MAX {
             return Err(SegmentError::Stopped("a record is too long".into()));
@@ -176,7 +176,7 @@ impl Segments {
         Ok(location)
     }
 
-    /// Hands everything to the kernel.
+    /// Writes the buffered frames without syncing.
     pub(crate) fn write(&mut self) -> Result<(), SegmentError> {
         if self.suspect {
             self.begin_anew()?;
@@ -207,7 +207,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Leaves a durable mark, so that rot in the last records can be told from a torn tail. Not synced.
+    /// Writes a durable mark, which distinguishes corruption of the last records from a torn tail. Does not sync.
     pub(crate) fn mark(&mut self) -> Result<(), SegmentError> {
         if self.marked < self.durable && self.durable == self.next {
             frame::put_mark(&mut self.pending, self.next, self.durable);
@@ -217,7 +217,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Closes the file (durable) and begins the next.
+    /// Syncs and closes the current file, and starts the next.
     pub(crate) fn roll(&mut self) -> Result<(), SegmentError> {
         self.sync()?;
         self.file = create_file(&*self.disk, &self.directory, self.next)?;
@@ -228,7 +228,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Writes what is not durable to a new file, which takes the place of the old one's end.
+    /// After a failed sync: starts a new file for the unsynced frames, which supersedes the tail of the old file.
     fn begin_anew(&mut self) -> Result<(), SegmentError> {
         let (old, number) = (self.segment(), self.durable);
         self.file = create_file(&*self.disk, &self.directory, number)?;
@@ -244,12 +244,12 @@ impl Segments {
         Ok(())
     }
 
-    /// Which records went elsewhere since the last call, in the order in which they did.
+    /// The moves since the last call, in order.
     pub(crate) fn take_moved(&mut self) -> Vec<Moved> {
         std::mem::take(&mut self.moved)
     }
 
-    /// Removes the files all of whose records are below `number`; never the one being written.
+    /// Removes the files whose records are all below `number`, except the current file.
     pub(crate) fn remove_below(&mut self, number: u64) -> Result<(), SegmentError> {
         let mut removed = false;
         while self.firsts.get(1).is_some_and(|second| *second <= number) {
@@ -289,7 +289,7 @@ fn open_file(disk: &dyn Disk, directory: &Path, first: u64) -> Result<Box<dyn Di
     disk.open(&path).map_err(|e| SegmentError::io(&path, e))
 }
 
-/// A file that is whole when it has its name.
+/// Creates a file atomically, so that it never appears under its name without a complete header.
 fn create_file(disk: &dyn Disk, directory: &Path, first: u64) -> Result<Box<dyn DiskFile>, SegmentError> {
     let path = scan::file_path(directory, first);
     let beside = path.with_extension("new");

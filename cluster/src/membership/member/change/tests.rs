@@ -1,4 +1,4 @@
-//! A change of voters whose leader went away between its two steps.
+//! A change of voters that is interrupted between its two steps.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -27,7 +27,7 @@ async fn start(data: PathBuf, name: &str) -> Cluster {
     Cluster::start(NodeConfig::test(name, data)).await.unwrap()
 }
 
-/// Both sets of voters, while they change.
+/// The voter sets: two during joint consensus, otherwise one.
 fn voters(node: &Cluster) -> Vec<BTreeSet<u64>> {
     node.node().metrics().membership_config.membership().get_joint_config().clone()
 }
@@ -35,7 +35,7 @@ fn voters(node: &Cluster) -> Vec<BTreeSet<u64>> {
 async fn until(what: &str, met: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(20);
     while !met() {
-        assert!(Instant::now() < deadline, "never: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -48,17 +48,17 @@ async fn a_change_of_voters_that_was_left_half_done_is_finished() {
     let both = BTreeSet::from([first.node_id().0, second.node_id().0]);
     until("two voters", || voters(&first) == [both.clone()]).await;
     first.transfer_leader(first.node_id()).await.unwrap();
-    // What is committed after it, too: that change of voters is over.
+    // Once a later entry is committed, the promotion is complete.
     let tick = first.propose(Principal::Node(first.node_id()), None, Command::Tick).await;
     assert!(tick.unwrap().outcome.is_ok());
     let leaving = BTreeSet::from([second.node_id().0]);
-    // While the second is away, the first step stays uncommitted.
+    // While the second node is down, the first step cannot commit.
     second.shutdown().await;
     let raft = first.node().raft().clone();
     let change =
         tokio::spawn(async move { raft.change_membership(ChangeMembers::RemoveVoters(leaving), true).await });
     until("two sets of voters", || voters(&first).len() == 2).await;
-    // Whoever asked for it is gone before the second step.
+    // The requester disappears before the second step.
     change.abort();
     let second = start(dir.path().join("n2"), "n2").await;
     until("one set of voters", || voters(&first).len() == 1).await;

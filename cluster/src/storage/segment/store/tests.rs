@@ -1,4 +1,4 @@
-//! Torn tails are cut, rot stops, everything else reads back.
+//! A torn tail is truncated, corruption is an error, and all other records read back.
 
 use proptest::prelude::*;
 
@@ -27,7 +27,7 @@ fn filled(dir: &Path, batches: &[&[&[u8]]]) {
             store.roll().unwrap();
         }
     }
-    std::mem::forget(store); // as a killed process: no closing mark
+    std::mem::forget(store); // like a killed process: no closing mark
 }
 
 fn last_file(dir: &Path) -> PathBuf {
@@ -86,7 +86,7 @@ fn damage_below_a_later_durable_mark_stops_with_file_and_offset() {
         Err(SegmentError::Rot { path: found, offset, .. }) => {
             assert_eq!((found, offset), (path, scan::FILE_HEADER as u64));
         }
-        other => panic!("rot was not noticed: {other:?}"),
+        other => panic!("the corruption was not detected: {other:?}"),
     }
 }
 
@@ -138,7 +138,7 @@ fn only_whole_files_below_the_number_are_removed() {
     assert_eq!(scan::list(&*system(), dir.path()).unwrap(), vec![2]);
 }
 
-/// A store on a disk with faults, with one synced record in it.
+/// A store on a disk with fault injection, with one synced record.
 fn begun(dir: &Path) -> (Faults, Segments) {
     let faults = Faults::default();
     let mut store = Segments::open(&faults.disk(), dir, 200, true, &mut |_, _, _| Ok(())).unwrap();
@@ -207,7 +207,7 @@ fn a_sync_that_fails_again_and_again_loses_nothing_of_what_is_acknowledged_in_th
     let (faults, mut store) = begun(dir.path());
     store.append(b"two").unwrap();
     faults.fail_syncs(3);
-    // One of the failures is that of a new file's header: that file never gets its name.
+    // One failure hits the header of a new file, which is therefore never renamed into place.
     let failures = std::iter::repeat_with(|| store.sync()).take_while(Result::is_err).count();
     assert_eq!(failures, 3);
     assert_eq!(store.durable, 2);
@@ -223,7 +223,7 @@ fn records_whose_sync_an_earlier_process_saw_fail_are_written_again_at_the_start
     store.append(b"two").unwrap();
     faults.fail_syncs(1);
     assert!(store.sync().is_err());
-    std::mem::forget(store); // it stops there; the page cache still shows what the disk has not
+    std::mem::forget(store); // the process dies; the page cache has data that the disk lacks
     let store = Segments::open(&faults.disk(), dir.path(), 200, true, &mut |_, _, _| Ok(())).unwrap();
     assert_eq!((store.next(), store.durable), (2, 2));
     std::mem::forget(store);
@@ -239,7 +239,7 @@ fn a_mark_before_records_that_are_written_again_is_written_again_too() {
     store.append(b"not synced").unwrap();
     faults.fail_syncs(1);
     store.sync().unwrap_err();
-    std::mem::forget(store); // as a killed process
+    std::mem::forget(store); // like a killed process
     std::mem::forget(Segments::open(&faults.disk(), dir.path(), 200, true, &mut |_, _, _| Ok(())).unwrap());
     faults.cut_power(0).unwrap();
     let (_, found) = open(dir.path()).unwrap();
