@@ -1,9 +1,9 @@
-//! Durable commits per second of three nodes on this machine, with 1, 16 and 256 writers: one JSON line.
+//! Measures durable commits per second of three local nodes with 1, 16 and 256 writers. Prints one JSON line.
 //!
 //! `cargo run --release -p tandem-cluster --example commits [seconds-per-step] [directory]`
 //!
-//! The nodes are threads of one process with files, sockets and a runtime of their own. Writers propose on all nodes
-//! in turn and wait for each outcome. `cpu_s_per_1000` is the whole process, generator included.
+//! The nodes share one process, and each has its own files, sockets and runtime. Writers are spread over all nodes and
+//! wait for each outcome. `cpu_s_per_1000` covers the whole process, including the load generator.
 
 mod support;
 
@@ -119,7 +119,7 @@ async fn step(nodes: &[Cluster], writers: usize, span: Duration) -> Result<Strin
     ))
 }
 
-/// Registers one phone again and again, each time with another contact.
+/// Refreshes one phone's registration in a loop and returns the commit latencies.
 async fn write(node: Cluster, writer: usize, stop: Arc<AtomicBool>) -> Result<Vec<Duration>, Failed> {
     let mut latencies = Vec::new();
     let mut revision = None;
@@ -145,7 +145,7 @@ fn bind(node: &Cluster, number: &str, cseq: u32, replaces: Option<tandem_state::
     support::bind(acting, (TenantId(1), number), cseq, ClusterTime(node.now().0 + 3_600_000), replaces)
 }
 
-/// The next step begins with no bindings.
+/// Removes the binding, so that the next step starts without any.
 async fn unbind(
     node: &Cluster,
     number: String,

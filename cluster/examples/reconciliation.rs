@@ -1,6 +1,7 @@
-//! How long the audit of the books takes by the number of ledger entries: one JSON line each, the median and the longest of five.
+//! Measures ledger reconciliation time by ledger size. Prints one JSON line per size, with the median and the maximum
+//! of five runs.
 //!
-//! `cargo run --release -p tandem-cluster --example books`
+//! `cargo run --release -p tandem-cluster --example reconciliation`
 
 mod support;
 
@@ -13,7 +14,7 @@ use tandem_state::config::{ConfigChange, Limits, RateDeck, Tenant, Terms};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, EntryKind, NewEntry, Principal, TenantId};
 
-/// Entries on their way at once.
+/// Concurrent proposals.
 const WRITERS: u64 = 256;
 const WAIT: Duration = Duration::from_secs(20);
 
@@ -23,13 +24,13 @@ async fn main() -> Result<(), Failed> {
     init(scratch.path())?;
     let node = Cluster::start(support::config("n1".into(), scratch.path().to_owned())).await?;
     if !node.announced(WAIT).await {
-        return Err("the node has no quorum with itself".into());
+        return Err("the single node did not reach a quorum".into());
     }
     let acting = Principal::Node(node.node_id());
     let raise = Command::RaiseApplyVersion { to: NEWEST_APPLY_VERSION };
     node.propose(acting.clone(), None, raise).await?.outcome?;
     let ConfigChange::Put { tenant, .. } = support::tenant("acme", Limits::default()) else {
-        return Err("a tenant".into());
+        return Err("expected a Put of a tenant".into());
     };
     let terms = Terms { rate_deck: "retail".into(), ..Terms::default() };
     let acme = Tenant {
@@ -50,7 +51,7 @@ async fn main() -> Result<(), Failed> {
             task.await??;
         }
         written += each * WRITERS;
-        // What was applied is written down a moment later.
+        // Applied entries are written to the archive shortly afterwards.
         tokio::time::sleep(Duration::from_secs(3)).await;
         let mut taken = [0.0; 5];
         for ms in &mut taken {

@@ -1,9 +1,9 @@
-//! What a node's disk holds and how soon it is read again: one JSON line each for a restart after many commands, a snapshot of a
-//! large state, and CDRs.
+//! Measures disk usage and load times. Prints one JSON line each for a snapshot of a large state, a restart after many
+//! commands, and CDRs.
 //!
 //! `cargo run --release -p tandem-cluster --example storage [COMMANDS] [CALLS]`
 //!
-//! The node is alone in its cluster. Memory is that of this process, which is otherwise at rest.
+//! The cluster has one node. Memory is measured for this process, which is otherwise idle.
 
 mod support;
 
@@ -22,7 +22,7 @@ use tandem_state::{
     Reply, Revision, Role, State, TenantId,
 };
 
-/// Commands on their way at once.
+/// Concurrent proposals.
 const WRITERS: u64 = 256;
 const EXTENSIONS: u32 = 256;
 const WAIT: Duration = Duration::from_secs(20);
@@ -47,9 +47,9 @@ fn say(line: &str) {
 async fn start(data: &Path) -> Result<Cluster, Failed> {
     let node = Cluster::start(support::config("n1".into(), data.to_owned())).await?;
     if !node.announced(WAIT).await {
-        return Err("the node has no quorum with itself".into());
+        return Err("the single node did not reach a quorum".into());
     }
-    // Until it holds a lease it may not act.
+    // A node may not act until it holds a lease.
     let begun = Instant::now();
     while !node.lease().holds() {
         if begun.elapsed() > WAIT {
@@ -68,7 +68,7 @@ async fn begin(data: &Path) -> Result<Cluster, Failed> {
     Ok(node)
 }
 
-/// So many registrations, each of a phone anew, then a stop and a start.
+/// Commits `commands` registration refreshes, then measures a restart.
 async fn restart(data: &Path, commands: u64) -> Result<String, Failed> {
     let node = begin(data).await?;
     let tasks: Vec<_> =
@@ -106,7 +106,7 @@ async fn register(node: Cluster, writer: u64, times: u64) -> Result<(), Failed> 
     Ok(())
 }
 
-/// So many answered calls, one after the other on each of several lines.
+/// Commits `calls` answered calls from several concurrent callers, then measures the archive's size.
 async fn cdrs(data: &Path, calls: u64) -> Result<String, Failed> {
     const LINES: u64 = 64;
     let node = begin(data).await?;
@@ -178,7 +178,7 @@ fn new_call(owner: NodeId, id: CallId, start: ClusterTime) -> NewCall {
     }
 }
 
-/// A state of 10,000 tenants with ten registered phones each, written to a file and read again.
+/// Writes and reads a snapshot of 10,000 tenants with ten registered phones each.
 fn snapshot(directory: &Path) -> Result<String, Failed> {
     let before_kb = memory_kb("VmRSS:")?;
     let state = large_state()?;
@@ -194,7 +194,7 @@ fn snapshot(directory: &Path) -> Result<String, Failed> {
     let read = State::decode_snapshot(&std::fs::read(&path)?, Rules(NEWEST_APPLY_VERSION))?;
     let read_s = begun.elapsed().as_secs_f64();
     if read.registrations.bindings.len() != state.registrations.bindings.len() {
-        return Err("the snapshot reads back as another state".into());
+        return Err("the decoded snapshot differs from the state".into());
     }
     Ok(format!(
         "{{\"measure\":\"snapshot\",\"registrations\":{},\"mb\":{:.1},\"state_mb\":{},\"write_s\":{written_s:.2},\"write_extra_kb\":{},\"read_s\":{read_s:.2}}}",
@@ -248,14 +248,14 @@ fn record(id: NodeId) -> NodeRecord {
     }
 }
 
-/// A line of this process's status, in kilobytes.
+/// A value from `/proc/self/status`, in kilobytes.
 fn memory_kb(name: &str) -> Result<u64, Failed> {
     let text = std::fs::read_to_string("/proc/self/status")?;
     let line = text.lines().find(|line| line.starts_with(name)).ok_or("no such line")?;
-    Ok(line.split_whitespace().nth(1).ok_or("no figure")?.parse()?)
+    Ok(line.split_whitespace().nth(1).ok_or("no value")?.parse()?)
 }
 
-/// From now on `VmHWM` is the most memory since.
+/// Resets `VmHWM`, the peak resident set size.
 fn forget_peak() -> std::io::Result<()> {
     std::fs::write("/proc/self/clear_refs", "5")
 }

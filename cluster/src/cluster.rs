@@ -1,4 +1,4 @@
-//! The handle by which everything else uses the cluster.
+//! [`Cluster`], the handle through which other crates use the cluster, and its error types.
 
 mod start;
 mod tasks;
@@ -32,37 +32,36 @@ use crate::storage::archive::Archive;
 use crate::storage::files::has_room;
 use start::Running;
 
-/// A running node's part in its cluster. Clones are handles of the same. Call [`Cluster::shutdown`] before the last one
-/// goes.
+/// A handle to this node's cluster runtime. Clones share it. Call [`Cluster::shutdown`] before dropping the last one.
 #[derive(Clone)]
 pub struct Cluster {
     running: Arc<Running>,
 }
 
-/// What came of a proposal.
+/// The result of a committed and applied proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Committed {
     /// The log position; `Cluster::view` is at least as new.
     pub position: u64,
-    /// What `apply` answered.
+    /// The state machine's result.
     pub outcome: Outcome,
 }
 
 /// Why a node could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The directory was never prepared.
-    #[error("{0} holds no node: run `cluster init` or `cluster join` first")]
+    /// The data directory was never initialised.
+    #[error("{0} is not a node's data directory: run `cluster init` or `cluster join` first")]
     NotPrepared(String),
-    /// A copy of a node's directory, which has another node's name.
+    /// The directory is a copy of another node's data directory.
     #[error(
-        "{0} is a copy of a node's data directory: only the original may act under its name. To move the original to \
+        "{0} is a copy of a node's data directory: only the original may run as that node. To move the original to \
          another disk, use `tandem node move-data`. Otherwise join as a new node, in an empty directory, and if the \
-         original is lost, remove it by `tandem cluster remove`"
+         original is lost, remove it with `tandem cluster remove`"
     )]
     Copied(String),
     /// The directory was the source of a move.
-    #[error("{path} was moved to {to} by `tandem node move-data`, and no node starts on it again")]
+    #[error("{path} was moved to {to} by `tandem node move-data`, and can no longer be used")]
     Moved {
         /// The old directory.
         path: String,
@@ -83,40 +82,40 @@ pub enum StartError {
     /// A later release wrote the directory.
     #[error("{0}. The data is not damaged: use the release that wrote it, or a later one")]
     Newer(String),
-    /// Its node was told that it was removed.
+    /// The node was removed from its cluster.
     #[error(
-        "{0} is of a node that was removed from its cluster for good: it joins as a new one, in an empty directory"
+        "{0} belongs to a node that was removed from the cluster: join as a new node, in an empty directory"
     )]
     Removed(String),
-    /// Its secrets are open to others, or another node's.
+    /// The node's secrets are accessible to other users, or belong to another node.
     #[error("{0}")]
     Secrets(String),
-    /// Another process has the directory.
+    /// Another process holds the directory's lock.
     #[error("{0} is in use by another process")]
     InUse(String),
-    /// The file system refused.
+    /// A file operation failed.
     #[error("{path}: {source}")]
     Io {
-        /// Where.
+        /// The file or directory.
         path: String,
-        /// Why.
+        /// The I/O error.
         source: std::io::Error,
     },
-    /// Something stored is damaged.
+    /// Stored data is corrupt.
     #[error("{0}")]
     Damaged(String),
     /// The cluster port could not be opened.
     #[error("cannot listen on {address}: {source}")]
     Listen {
-        /// Where.
+        /// The listen address.
         address: std::net::SocketAddr,
-        /// Why.
+        /// The I/O error.
         source: std::io::Error,
     },
-    /// Its intervals don't fit each other.
-    #[error("the timing of the cluster: {0}")]
+    /// The lease and election intervals are inconsistent.
+    #[error("invalid cluster timing: {0}")]
     Timing(#[from] tandem_state::nodes::lease::BadTerms),
-    /// Raft refused to start.
+    /// Raft failed to start.
     #[error("raft: {0}")]
     Raft(String),
 }
@@ -124,16 +123,16 @@ pub enum StartError {
 /// Why a proposal has no outcome.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Too many of this node's proposals are under way; nothing was sent.
-    #[error("too many proposals are under way")]
+    /// This node has too many pending proposals. Nothing was sent.
+    #[error("too many proposals are pending")]
     Overloaded,
-    /// Longer than a log entry may be; nothing was sent.
+    /// The command exceeds the size limit. Nothing was sent.
     #[error("the command is too long")]
     TooLong,
-    /// No answer in time: it may or may not be applied, now or later.
-    #[error("no answer in time; the command may still be carried out")]
+    /// The proposal timed out. It may or may not be applied, now or later.
+    #[error("the proposal timed out; the command may still be applied")]
     Unknown {
-        /// Its request id.
+        /// The proposal's request ID.
         origin: Origin,
     },
     /// This node has been shut down; sent proposals may still be applied.
@@ -141,7 +140,7 @@ pub enum ProposeError {
     Stopped,
 }
 
-/// Why a consistent read can't be had.
+/// Why a linearizable read failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// No leader was confirmed by a quorum in time.
@@ -152,49 +151,49 @@ pub enum ReadError {
     Stopped,
 }
 
-/// Why hashes can't be compared.
+/// Why state hashes could not be compared.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HashError {
     /// No log position could be agreed on.
-    #[error("no quorum: hashes need one log position that all nodes pass")]
+    #[error("no quorum: comparing hashes needs a committed log position")]
     NoQuorum,
 }
 
-/// Why no invitation can be made.
+/// Why a join token could not be created.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InviteError {
-    /// Too many are open.
-    #[error("too many invitations are open")]
+    /// Too many invitations are outstanding.
+    #[error("too many invitations are outstanding")]
     TooMany,
-    /// No randomness.
-    #[error("the system gives no random bytes")]
+    /// The system's random number generator failed.
+    #[error("the system's random number generator failed")]
     NoRandomness,
     /// A witness does not hold the CA's key.
-    #[error("this node is a witness and issues no certificates: ask a full node")]
+    #[error("this node is a witness and cannot issue certificates: use a full node")]
     NoAuthority,
     /// The CA's certificate can't be read.
     #[error("{0}")]
     Certificate(String),
 }
 
-/// Why the cluster key was not changed.
+/// Why the cluster key was not rotated.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RotateError {
-    /// A member has not got the new key.
-    #[error("the old key stays in use, for node {node} could not be given the new one: {why}")]
+    /// A member did not receive the new key.
+    #[error("the old key stays in use, because node {node} could not be given the new one: {why}")]
     Unreached {
-        /// Its name.
+        /// The member's name.
         node: String,
-        /// Why.
+        /// The reason.
         why: String,
     },
-    /// This node can't keep it.
-    #[error("the key can't be kept: {0}")]
+    /// This node could not store the new key.
+    #[error("cannot store the key: {0}")]
     NotKept(String),
-    /// No randomness.
-    #[error("the system gives no random bytes")]
+    /// The system's random number generator failed.
+    #[error("the system's random number generator failed")]
     NoRandomness,
-    /// Every member has the new key, but whether it is in use isn't known.
+    /// Every member has the new key, but the proposal to activate it has no known outcome.
     #[error(transparent)]
     Proposed(#[from] ProposeError),
     /// Every member has the new key, but another one is in use.
@@ -208,19 +207,19 @@ pub enum MemberError {
     /// No such member.
     #[error("no such node")]
     NoNode,
-    /// It is not in the right state for it.
+    /// The member's state does not allow the change.
     #[error("{0}")]
     Refused(String),
-    /// No leader carried it out in time.
-    #[error("no leader carried it out in time")]
+    /// No leader completed the change in time.
+    #[error("no leader completed the change in time")]
     NoLeader,
 }
 
 impl Cluster {
-    /// Starts the node in `config.data`: takes the directory, replays the log, listens, takes part. Returns when the
-    /// node listens, before there is a leader.
+    /// Starts the node in `config.data`: locks the directory, replays the Raft log, opens the cluster port and starts
+    /// Raft. Returns once the node listens, before there is a leader.
     ///
-    /// In a box, so that the node's code is compiled here, and not again in every program and test that starts one.
+    /// The future is boxed so that its code is compiled once here, not in every program and test that starts a node.
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Cluster, StartError>> {
         Box::pin(async { Ok(Cluster { running: Arc::new(start::start(config).await?) }) })
     }
@@ -234,14 +233,15 @@ impl Cluster {
         self.node().identity.cluster
     }
 
-    /// This node's certificate of the cluster's own CA, with that, in DER; and its key in PKCS #8. For whoever has none of a public CA.
+    /// This node's certificate chain from the cluster CA (DER) and its private key (PKCS #8). A fallback for listeners
+    /// that have no certificate from a public CA.
     pub fn own_certificate(&self) -> (Vec<Vec<u8>>, Vec<u8>) {
         let held = self.node().secrets.held();
         (vec![held.certificate.certificate, held.authority.certificate], held.certificate.key)
     }
 
-    /// A secret that all nodes of the cluster share and nobody else, one for each purpose. It is that of the
-    /// cluster key in use when it is asked for: what was made of an older one before stays as it is.
+    /// A secret for `purpose` that only the cluster's nodes share. It is derived from the cluster key that is active at
+    /// the time of the call; a later rotation does not update values derived earlier.
     pub fn derived_key(&self, purpose: &str) -> [u8; 32] {
         self.node().secrets.derived_key(purpose, self.view().nodes.cluster_key)
     }
@@ -251,12 +251,12 @@ impl Cluster {
         self.node().id()
     }
 
-    /// What this node does in the cluster: `init` makes full nodes, an invitation says it for others.
+    /// This node's role. `init` creates a full node; a joining node gets its role from the invitation.
     pub fn role(&self) -> Role {
         self.node().identity.role
     }
 
-    /// This process's count.
+    /// The start count of this node's process.
     pub fn incarnation(&self) -> Incarnation {
         self.node().shared.incarnation
     }
@@ -266,28 +266,28 @@ impl Cluster {
         self.node().epoch()
     }
 
-    /// What this process leaves with whoever waits for its end; it changes with the members.
+    /// The notice that the watchdog sends to the members if this process dies. It changes with the membership.
     pub fn testament(&self) -> Testament {
         self.node().testament()
     }
 
-    /// This node's own lease, to be asked before it acts.
+    /// This node's lease. Check it before acting.
     pub fn lease(&self) -> Lease {
         self.node().lease()
     }
 
-    /// Waits until the cluster has heard of this start (`NodeStarted` is applied here): before that, commands by which
-    /// the node acts for itself are refused. False when it hasn't in time.
+    /// Waits until this start is committed (`NodeStarted` is applied here). Until then, commands that the node proposes
+    /// on its own behalf are refused. Returns false on timeout.
     pub async fn announced(&self, timeout: Duration) -> bool {
         self.node().wait_announced(timeout).await
     }
 
-    /// Where this node listens for others.
+    /// The address of this node's cluster port.
     pub fn address(&self) -> std::net::SocketAddr {
         self.running.address
     }
 
-    /// The state after the last applied entry: immutable, without a lock.
+    /// The state after the last applied entry: an immutable, lock-free snapshot.
     pub fn view(&self) -> Arc<State> {
         self.node().shared.view.load_full()
     }
@@ -297,8 +297,8 @@ impl Cluster {
         *self.node().shared.applied.borrow()
     }
 
-    /// Has a command applied exactly once: sends it to the leader, again after each change of leader, and returns
-    /// once *this node* has applied it.
+    /// Proposes a command with exactly-once semantics. Sends it to the leader, retries after each leader change, and
+    /// returns once *this node* has applied it.
     pub async fn propose(
         &self,
         principal: Principal,
@@ -308,18 +308,18 @@ impl Cluster {
         self.node().propose(principal, idempotency, command).await
     }
 
-    /// The events of entries applied from now on.
+    /// Subscribes to the events of entries applied from now on.
     pub fn feed(&self) -> Feed {
         Feed { receiver: self.node().shared.feed.subscribe(), stop: self.node().stop.subscribe() }
     }
 
-    /// Whether a quorum was heard of a moment ago, by the leader's word or, for the leader, by its followers'. At once, and
-    /// from what is known already: false means that a proposal would most likely find no quorum. True promises nothing.
+    /// Whether this node recently heard from its leader or, as the leader, from a quorum. Does not block. False means
+    /// that a proposal would most likely fail; true guarantees nothing.
     pub fn has_quorum(&self) -> bool {
         self.node().has_quorum()
     }
 
-    /// The same for what can't wait: false too while a leader is being replaced.
+    /// A stricter [`Cluster::has_quorum`] for work that cannot wait: it is also false during an election.
     pub fn hears_quorum(&self) -> bool {
         self.node().hears_quorum()
     }
@@ -329,37 +329,38 @@ impl Cluster {
         self.node().read_index().await
     }
 
-    /// Waits until this node has applied `position`; false when it hasn't in time.
+    /// Waits until this node has applied `position`. Returns false on timeout.
     pub async fn wait_applied(&self, position: u64, timeout: Duration) -> bool {
         self.node().wait_applied(position, timeout).await
     }
 
-    /// Cluster time by this node's estimate: the last stamp, continued by the boot-time clock.
+    /// This node's estimate of cluster time: the last timestamp, extrapolated with the boot-time clock.
     pub fn now(&self) -> ClusterTime {
         self.node().shared.now()
     }
 
-    /// The cluster as this node sees it; answers without a quorum too.
+    /// The cluster's status as this node sees it. Works without a quorum.
     pub async fn status(&self) -> Status {
         self.node().status().await
     }
 
-    /// Fetches the files that the state names and this node has not yet, as a backup needs them. Names one that no node gives.
+    /// Fetches all files that the state references and this node lacks, as a backup requires. The error is the hash of
+    /// a file that no node could supply.
     pub async fn gather_files(&self) -> Result<(), FileHash> {
         self.node().gather_files().await
     }
 
-    /// Writes a backup of state and archive, sealed by a passphrase. Blocks: for a thread that may.
+    /// Writes a backup of the state and the archive, encrypted with a passphrase. Blocks the calling thread.
     pub fn backup(&self, passphrase: &str, to: impl std::io::Write) -> Result<BackupHead, BackupError> {
         self.node().backup(passphrase, to)
     }
 
-    /// What this node finds when it looks at itself and its peers; answers without a quorum too.
+    /// Runs the health checks of this node and its peers. Works without a quorum.
     pub async fn checkup(&self) -> Vec<Finding> {
         self.node().checkup().await
     }
 
-    /// Has [`Cluster::checkup`] warn of these faults, in place of those that this check had before.
+    /// Replaces the warnings that [`Cluster::doctor`] reports for `check`.
     pub fn warn(&self, check: &'static str, faults: impl Iterator<Item = String>, todo: &str) {
         self.node().warnings.set(check, &faults.collect::<Vec<_>>(), todo);
     }
@@ -369,12 +370,12 @@ impl Cluster {
         self.node().hash_report().await
     }
 
-    /// Makes a join token: single use, valid for `ttl` while this process runs.
+    /// Creates a single-use join token. It is valid for `ttl`, or until this process exits.
     pub async fn invite(&self, role: Role, ttl: Duration) -> Result<String, InviteError> {
         self.invite_node(None, role, ttl).await
     }
 
-    /// [`Cluster::invite`] of the node that will have this name.
+    /// Like [`Cluster::invite`], and puts the new node's name into the token.
     pub async fn invite_node(
         &self,
         node: Option<String>,
@@ -394,53 +395,53 @@ impl Cluster {
         Ok(token.to_text())
     }
 
-    /// Draws a new cluster key, hands it to every member over mutual TLS, and has it used from then on.
+    /// Generates a new cluster key, sends it to every member over mutual TLS, and activates it.
     pub async fn rotate_key(&self, principal: Principal) -> Result<KeyId, RotateError> {
         self.node().rotate_key(principal).await
     }
 
-    /// Hands leadership to a node.
+    /// Transfers leadership to a node.
     pub async fn transfer_leader(&self, node: NodeId) -> Result<(), MemberError> {
         self.node().change_membership(MemberAsk::Lead(node)).await
     }
 
-    /// Makes a learner a voter (nodes that joined are promoted without it).
+    /// Promotes a learner to voter. Nodes that join are promoted automatically.
     pub async fn promote(&self, node: NodeId) -> Result<(), MemberError> {
         self.node().change_membership(MemberAsk::Promote(node)).await
     }
 
-    /// Takes a node out of the cluster.
+    /// Removes a node from the cluster.
     pub async fn remove(&self, node: NodeId) -> Result<(), MemberError> {
         self.node().change_membership(MemberAsk::Remove(node)).await
     }
 
-    /// Reads of this node's archive.
+    /// Read access to this node's archive.
     pub fn archive(&self) -> Archive {
         self.node().archive.clone()
     }
 
-    /// Keeps a file of at most [`FILE_MAX`](tandem_state::bounds::FILE_MAX) bytes: it is on the disks of two nodes afterwards, if there are
-    /// two. What the state does not refer to within an hour is removed.
+    /// Stores a file of at most [`FILE_MAX`](tandem_state::bounds::FILE_MAX) bytes. On success it is on two nodes'
+    /// disks, unless the cluster has only one node. A file that the state does not reference within an hour is deleted.
     pub async fn keep_file(&self, bytes: Vec<u8>) -> Result<FileHash, KeepError> {
         self.node().keep_file(bytes).await
     }
 
-    /// Whether this node leads, as far as it knows.
+    /// Whether this node is the leader, as far as it knows.
     pub fn is_leader(&self) -> bool {
         self.node().leader_hint() == Some(self.node_id())
     }
 
-    /// Whether this node's disk has room for more than its log.
+    /// Whether this node's disk has free space beyond what the Raft log needs.
     pub fn has_room(&self) -> bool {
         has_room(&self.node().data)
     }
 
-    /// A part of a file from this offset on, and how many bytes the whole has; `None` as for [`Cluster::file`].
+    /// The file's total size and one chunk that starts at `offset`. `None` as for [`Cluster::file`].
     pub async fn file_part(&self, hash: FileHash, offset: u64) -> std::io::Result<Option<(u64, Vec<u8>)>> {
         self.node().file_part(hash, offset).await
     }
 
-    /// A file, from this node's disk or another's; `None` where no node that can be asked has it.
+    /// Reads a file from the local disk or from a peer. `None` if no reachable node has it.
     pub async fn file(&self, hash: FileHash) -> std::io::Result<Option<Vec<u8>>> {
         self.node().file(hash).await
     }
@@ -460,30 +461,30 @@ impl Cluster {
         self.node().peers.tell(node, Method::Tell, payload)
     }
 
-    /// Sets who takes other nodes' messages.
+    /// Sets the handler for messages from other nodes.
     pub fn serve_peers(&self, handler: Arc<dyn PeerHandler>) {
         *self.node().handler.write().unwrap_or_else(PoisonError::into_inner) = Some(handler);
     }
 
-    /// Returns, with the reason, when this node can't go on (its disk failed, a file is damaged): the process should
-    /// end and be started again. Never returns before that.
+    /// Resolves with the reason when this node fails fatally, for example on a disk failure or a corrupt file. The
+    /// process should then exit and be restarted.
     pub async fn failed(&self) -> String {
         self.node().failed().await
     }
 
-    /// Whether it takes itself for the leader; it may be mistaken.
+    /// Whether this node considers itself the leader. The answer may be stale.
     #[cfg(feature = "faults")]
     pub fn seems_to_lead(&self) -> bool {
         self.node().leader_hint() == Some(self.node_id())
     }
 
-    /// The faults of this node's disk.
+    /// Fault injection for this node's disk.
     #[cfg(feature = "faults")]
     pub fn disk_faults(&self) -> crate::storage::disk::faults::Faults {
         self.running.faults.clone()
     }
 
-    /// Stops taking part and closes the files.
+    /// Stops the node and closes its files.
     pub async fn shutdown(&self) {
         self.running.shutdown().await;
     }

@@ -1,4 +1,4 @@
-//! What a node is told at its start.
+//! A node's startup configuration.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -6,31 +6,31 @@ use std::time::Duration;
 
 use tandem_state::nodes::lease::Terms;
 
-/// How a node is started. Everything else is replicated.
+/// A node's local settings. All other configuration is replicated.
 #[derive(Debug, Clone)]
 pub struct NodeConfig {
-    /// Its name, unique in the cluster.
+    /// The node's name, unique in the cluster.
     pub name: String,
-    /// The site it stands in.
+    /// The node's site.
     pub site: String,
-    /// Its data directory, prepared by [`crate::init`] or [`crate::join`].
+    /// The data directory, prepared by [`crate::init`] or [`crate::join`].
     pub data: PathBuf,
-    /// Where it listens for other nodes; port 0 takes a free one.
+    /// The listen address of the cluster port. Port 0 picks a free port.
     pub listen: SocketAddr,
-    /// What other nodes are told to dial, `host:port`; empty means the address it listens on.
+    /// The `host:port` that other nodes connect to. Empty means the listen address.
     pub advertise: String,
-    /// The host that phones are told, without a port.
+    /// The SIP host advertised to phones, without a port.
     pub sip_advertise: String,
-    /// The base URL of its HTTP API.
+    /// The base URL of the node's HTTP API.
     pub api_url: String,
-    /// The release it runs.
+    /// The release version.
     pub version: String,
     /// Intervals and limits.
     pub timing: Timing,
 }
 
 impl NodeConfig {
-    /// A node of tests, with [`Timing::test`], at a free port of this machine.
+    /// A test node with [`Timing::test`] on a free local port.
     pub fn test(name: impl Into<String>, data: impl Into<PathBuf>) -> NodeConfig {
         NodeConfig {
             name: name.into(),
@@ -49,39 +49,39 @@ impl NodeConfig {
 /// Intervals and limits of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
-    /// A leader is heard at least this often.
+    /// The Raft heartbeat interval.
     pub heartbeat: Duration,
-    /// A follower that hears nothing stands for election after a random time from here ...
+    /// The lower bound of the randomised election timeout.
     pub election_min: Duration,
-    /// ... to here.
+    /// The upper bound of the election timeout.
     pub election_max: Duration,
     /// How long a node's certificate is valid; it is renewed when less than a third of this is left.
     pub certificate: Duration,
-    /// How long a lease holds, from before its renewal was sent.
+    /// The lease duration, counted from just before the renewal was sent.
     pub lease: Duration,
     /// How often a node renews its lease.
     pub lease_renew: Duration,
-    /// How much longer than a lease others wait before they call its node down.
+    /// How long peers wait beyond a node's lease before they declare it down.
     pub lease_margin: Duration,
-    /// How long a leader outside the site with most voters leads before it hands leadership there.
+    /// How long a leader outside the site with most voters waits before it transfers leadership there.
     pub home_after: Duration,
     /// A proposal without an answer becomes [`crate::ProposeError::Unknown`] after this.
     pub propose_deadline: Duration,
-    /// A proposal without an answer is sent again after this.
+    /// An unanswered proposal is retried after this.
     pub propose_retry: Duration,
     /// How often the leader proposes `Tick` while something can expire.
     pub tick: Duration,
-    /// How often it does so while nothing can.
+    /// How often the leader proposes `Tick` while nothing can expire.
     pub tick_idle: Duration,
-    /// Proposals of one node under way at once; more are refused as overload.
+    /// The limit on a node's pending proposals. Further ones fail as overloaded.
     pub proposals_max: usize,
     /// A snapshot is built after this many log entries.
     pub snapshot_after: u64,
-    /// Log entries kept behind a snapshot for followers that are a little late.
+    /// Log entries kept before a snapshot, for followers that lag slightly.
     pub log_keep: u64,
-    /// Longest piece in which a snapshot is sent.
+    /// The maximum chunk size of a snapshot transfer.
     pub snapshot_part_bytes: usize,
-    /// Size at which a segment file is closed and the next begun.
+    /// The size at which the segment store rolls over to a new file.
     pub segment_bytes: u64,
 }
 
@@ -109,14 +109,14 @@ impl Default for Timing {
     }
 }
 
-/// The life of a certificate.
+/// The lifetime of a node certificate.
 pub(crate) const CERTIFICATE: Duration = Duration::from_secs(90 * 24 * 3600);
-/// What 99 of 100 commands commit in, on disks and links that a cluster may stand on.
+/// The assumed 99th-percentile commit latency on supported disks and links.
 const COMMIT_P99: Duration = Duration::from_millis(250);
 
 impl Timing {
-    /// The leases that an operator may choose. Up to the longest, the default margin covers the drift of clocks, so each
-    /// node can have its own.
+    /// The allowed lease durations. The default margin covers clock drift up to the maximum, so nodes may use different
+    /// values.
     pub const LEASES_MS: std::ops::RangeInclusive<u64> = 1_800..=15_000;
 
     /// How long to wait for an answer that follows a flush at another node. It grows with the lease, which operators of
@@ -125,8 +125,8 @@ impl Timing {
         (self.lease / 2).max(Duration::from_secs(1))
     }
 
-    /// The spans that leases depend on. An election waits for the dead leader's own lease in Raft, then for the longest
-    /// timeout.
+    /// The intervals that leases depend on. An election takes up to two election timeouts: the dead leader's Raft
+    /// leader lease, then the candidate's timeout.
     pub fn terms(&self) -> Terms {
         let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         Terms {
@@ -138,8 +138,8 @@ impl Timing {
         }
     }
 
-    /// For tests on busy machines: elections that a slow scheduler doesn't upset, small segments, early snapshots in small
-    /// pieces.
+    /// Timing for tests on busy machines: long election timeouts, small segments, and frequent snapshots in small
+    /// chunks.
     pub fn test() -> Timing {
         Timing {
             heartbeat: Duration::from_millis(100),

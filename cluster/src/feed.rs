@@ -5,27 +5,27 @@ use std::sync::Arc;
 use tandem_state::{ClusterTime, Event};
 use tokio::sync::{broadcast, watch};
 
-/// A reader of applied entries. Each reader has its own place; one that falls behind the bound is told by a `Reset`.
+/// A subscription to applied entries. Each reader has its own position; one that lags too far receives a `Reset`.
 #[derive(Debug)]
 pub struct Feed {
     pub(crate) receiver: broadcast::Receiver<FeedItem>,
     pub(crate) stop: watch::Receiver<bool>,
 }
 
-/// What a reader of the feed is given.
+/// An item of the feed.
 #[derive(Debug, Clone)]
 pub enum FeedItem {
     /// A log entry was applied; `Cluster::view` is at least as new.
     Applied {
         /// The log position.
         position: u64,
-        /// The cluster time in force after it.
+        /// The cluster time after the entry.
         time: ClusterTime,
-        /// Its events in order; never empty.
+        /// The entry's events in order; never empty.
         events: Arc<[Event]>,
     },
-    /// Events were missed (this reader was too slow, or a snapshot was installed): what the reader holds may be out
-    /// of date, it has to be rebuilt from `Cluster::view`. Events up to the view's position may still follow.
+    /// Events were missed, because the reader was too slow or a snapshot was installed. The reader must rebuild its
+    /// state from `Cluster::view`. Events up to the view's position may still follow.
     Reset,
 }
 

@@ -1,5 +1,5 @@
-//! The files of the cluster: each node has all that the state refers to. One is confirmed when a second node has it, at another
-//! site where there is one, and is fetched from others wherever it is missing.
+//! File replication. Each node holds every file that the state references. A write is confirmed once a second node has
+//! the file, at another site if there is one. Missing files are fetched from peers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -18,10 +18,10 @@ use crate::rpc::Method;
 use crate::storage::files::hash_of;
 use crate::version::read_message;
 
-/// What nodes ask each other about files.
+/// A file replication request.
 #[derive(Debug, Clone, Record)]
 pub(crate) enum FileAsk {
-    /// A part of one, and how many bytes it has.
+    /// Asks for one chunk and the file's total size.
     #[n(1)]
     Part {
         #[n(1)]
@@ -29,7 +29,7 @@ pub(crate) enum FileAsk {
         #[n(2)]
         offset: u64,
     },
-    /// Fetch this one from me, and say when you have it.
+    /// Asks the receiver to fetch the file from the sender, and to respond once it is stored.
     #[n(2)]
     Keep {
         #[n(1)]
@@ -37,35 +37,35 @@ pub(crate) enum FileAsk {
     },
 }
 
-/// Why a file is not kept.
+/// Why a file was not stored.
 #[derive(Debug, thiserror::Error)]
 pub enum KeepError {
     /// Longer than [`FILE_MAX`].
-    #[error("a file may have {FILE_MAX} bytes at most")]
+    #[error("the file exceeds the limit of {FILE_MAX} bytes")]
     TooLong,
-    /// This node's disk refused.
-    #[error("the disk does not take it: {0}")]
+    /// The local write failed.
+    #[error("cannot write the file: {0}")]
     Disk(#[from] io::Error),
-    /// It would be lost with this node.
-    #[error("no second node can keep it just now")]
+    /// No second node stored it, so it would be lost with this node.
+    #[error("cannot replicate the file to a second node; try again later")]
     NoSecond,
 }
 
-/// Bytes of a file in one answer: little enough not to keep calls waiting that share the connection.
+/// The chunk size: small enough not to delay call traffic on the same connection.
 const PART: usize = 128 * 1024;
-/// How long a part is waited for.
+/// The timeout for one chunk.
 const PART_WAIT: Duration = Duration::from_secs(5);
 /// How long another node may take to fetch a file.
 const KEEP_WAIT: Duration = Duration::from_secs(30);
-/// Between two looks at what is needed.
+/// How often the state is checked for changed references.
 const LOOK: Duration = Duration::from_secs(1);
-/// What was missing is looked for again after this time.
+/// The retry interval for missing files.
 const AGAIN: Duration = Duration::from_secs(30);
-/// A file that nothing refers to is kept for so long: it may have come before what refers to it.
+/// How long an unreferenced file is kept. A file can arrive before the entry that references it.
 const UNNEEDED: Duration = Duration::from_secs(3_600);
 
 impl Node {
-    /// Answers another node.
+    /// Handles a peer's request.
     pub(crate) async fn file_asked(self: &Arc<Self>, from: NodeId, ask: FileAsk) -> Result<Bytes, String> {
         match ask {
             FileAsk::Part { hash, offset } => {
@@ -78,7 +78,7 @@ impl Node {
         }
     }
 
-    /// See `Cluster::keep_file`.
+    /// See `Cluster::store_file`.
     pub(crate) async fn keep_file(self: &Arc<Self>, bytes: Vec<u8>) -> Result<FileHash, KeepError> {
         if u64::try_from(bytes.len()).unwrap_or(u64::MAX) > FILE_MAX {
             return Err(KeepError::TooLong);
@@ -108,7 +108,7 @@ impl Node {
         }
     }
 
-    /// See `Cluster::gather_files`.
+    /// See `Cluster::fetch_missing_files`.
     pub(crate) async fn gather_files(self: &Arc<Self>) -> Result<(), FileHash> {
         let needed: BTreeSet<FileHash> = self.shared.view.load_full().files().collect();
         for hash in needed.into_iter().filter(|hash| !self.files.has(*hash)) {
@@ -132,7 +132,7 @@ impl Node {
         blocking(move || node.files.part(hash, offset, PART)).await
     }
 
-    /// The other nodes, those of other sites first, and witnesses last.
+    /// The other nodes in order of preference: other sites first, witnesses last.
     fn keepers(&self) -> Vec<NodeId> {
         let (view, others) = (self.shared.view.load(), self.others());
         let mut keepers: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
@@ -140,19 +140,19 @@ impl Node {
         keepers.into_iter().map(|record| record.id).collect()
     }
 
-    /// Takes a file over from the first of these nodes that has it whole.
+    /// Fetches and stores a file from the first of these nodes that has an intact copy.
     async fn fetch_file(self: &Arc<Self>, hash: FileHash, from: Vec<NodeId>) -> Option<Vec<u8>> {
         for source in from {
             let Some(bytes) = self.fetch_from(hash, source).await else { continue };
             if hash_of(&bytes) != hash {
-                tracing::warn!(%hash, %source, "a node has a damaged file");
+                tracing::warn!(%hash, %source, "a peer sent a corrupt file");
                 continue;
             }
             let (node, copy) = (Arc::clone(self), bytes.clone());
             match blocking(move || node.files.write(&copy)).await {
                 Ok(_) => return Some(bytes),
                 Err(error) => {
-                    tracing::error!(%hash, %error, "a file can't be written");
+                    tracing::error!(%hash, %error, "cannot write a replicated file");
                     return None;
                 }
             }
@@ -180,7 +180,7 @@ impl Node {
     async fn remove_file(self: &Arc<Self>, hash: FileHash) {
         let node = Arc::clone(self);
         if let Err(error) = blocking(move || node.files.remove(hash)).await {
-            tracing::warn!(%hash, %error, "a file that nothing needs can't be removed");
+            tracing::warn!(%hash, %error, "cannot delete an unreferenced file");
         }
     }
 }
@@ -189,7 +189,7 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
     tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(io::Error::other(error)))
 }
 
-/// What refers to files, as it was when it was last looked at.
+/// The tables that reference files, as of the last scan.
 #[derive(PartialEq)]
 struct Seen(Rows<Object>, Rows<Message>, Rows<Recording>, Rows<RateTable>, Rows<Invoice>);
 
@@ -210,7 +210,7 @@ impl Seen {
     }
 }
 
-/// Fetches what is missing here, and removes what nothing has needed for a while.
+/// Fetches missing files, and deletes files that have been unreferenced for [`UNREFERENCED_TTL`].
 pub(crate) async fn tend(node: Arc<Node>) {
     let mut unneeded = BTreeMap::<FileHash, Instant>::new();
     let mut seen: Option<(Seen, Instant)> = None;
@@ -225,7 +225,7 @@ pub(crate) async fn tend(node: Arc<Node>) {
         drop(view);
         for hash in needed.iter().filter(|hash| !node.files.has(**hash)) {
             if node.fetch_file(*hash, node.keepers()).await.is_none() {
-                tracing::warn!(%hash, "no node has a file that is needed here");
+                tracing::warn!(%hash, "a referenced file is missing, and no reachable node has it");
             }
         }
         let here = node.files.all().into_iter().filter(|hash| !needed.contains(hash));

@@ -1,4 +1,4 @@
-//! Who leads and what that one does; leases, the cluster's clock, and elections that don't wait for silence.
+//! Leadership: the leader's duties, node leases, cluster time, and fast elections after a process dies.
 
 pub(crate) mod clock;
 pub(crate) mod death_notice;

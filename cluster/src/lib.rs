@@ -1,10 +1,10 @@
-//! The cluster: one replicated [`tandem_state::State`] on several nodes.
+//! The cluster: one [`tandem_state::State`], replicated over several nodes with Raft.
 //!
-//! It keeps the Raft log and the archive in its own [`segment`] store, drives openraft, speaks to the other nodes over
-//! its own framed RPC, gathers and stamps proposals on the leader, and hands out immutable views of the state, a feed
-//! of its events and reads of its archive. Start reading at [`Cluster`], then `propose`, `raft` and `rpc`.
+//! This crate stores the Raft log and the archive in its own segment store, drives openraft, talks to the other nodes
+//! over its own framed RPC, and batches and timestamps proposals on the leader. It provides immutable views of the
+//! state, an event feed and archive queries. Start reading at [`Cluster`], then `proposals`, `raft` and `rpc`.
 //!
-//! It must never know: SIP, RTP, actors, HTTP. It is the only crate that names openraft and sled.
+//! It must not depend on SIP, RTP, actors or HTTP. It is the only crate that uses openraft and sled.
 
 mod cluster;
 mod config;

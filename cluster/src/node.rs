@@ -1,4 +1,4 @@
-//! The node inside the handle: what its tasks and its RPC service share.
+//! The node behind the [`Cluster`](crate::Cluster) handle.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
@@ -43,13 +43,13 @@ use crate::storage::files::Files;
 use crate::storage::health::Health;
 use crate::version::read_message;
 
-/// See the module.
+/// The state shared by the node's background tasks and its RPC service.
 pub(crate) struct Node {
     pub(crate) identity: Identity,
-    /// What it says of itself.
+    /// The record that this node announces about itself.
     pub(crate) record: NodeRecord,
     pub(crate) timing: Timing,
-    /// Its data directory.
+    /// The data directory.
     pub(crate) data: PathBuf,
     pub(crate) shared: Arc<Shared>,
     pub(crate) health: Arc<Health>,
@@ -58,30 +58,30 @@ pub(crate) struct Node {
     pub(crate) archive: Archive,
     pub(crate) proposer: Proposer,
     pub(crate) submissions: mpsc::Sender<Submission>,
-    /// Ahead of the submissions.
+    /// Lease commands, which take priority over `submissions`.
     pub(crate) lease_lane: mpsc::Sender<Submission>,
     pub(crate) invitations: Invitations,
     pub(crate) handler: RwLock<Option<Arc<dyn PeerHandler>>>,
-    /// A snapshot on its way from the leader.
+    /// The snapshot being received from the leader.
     pub(crate) incoming: Mutex<Option<Incoming>>,
     pub(crate) snapshots: SnapshotFiles,
     pub(crate) files: Files,
-    /// When this node last heard its leader.
+    /// When this node last heard from its leader.
     pub(crate) heard: Heard,
-    /// What the voters say of the leader.
+    /// The voters' reports that the leader is gone.
     pub(crate) observed: Observed,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
     pub(crate) books: Verdict,
     pub(crate) warnings: Warnings,
     pub(crate) secrets: Arc<Secrets>,
-    /// How this process began.
+    /// This process's identity and its log position at startup.
     pub(crate) start: Start,
-    /// For how far the disk is.
+    /// Used to read the durable log position.
     pub(crate) log: Log,
-    /// Another node says that this one is an older copy of itself.
+    /// Set to the reason when a peer rejects this node as a stale copy or as removed.
     pub(crate) condemned: watch::Receiver<Option<String>>,
-    /// Nodes that were removed while others' connections were up.
+    /// Members removed since startup, whose connections must be closed.
     pub(crate) removed: watch::Sender<Vec<NodeId>>,
     pub(crate) stop: watch::Sender<bool>,
 }
@@ -106,7 +106,7 @@ impl Node {
         self.raft().metrics().borrow_watched().clone()
     }
 
-    /// Whom to ask first. Says nothing about who may act.
+    /// The presumed leader, to try first. Grants no authority.
     pub(crate) fn leader_hint(&self) -> Option<NodeId> {
         use openraft::async_runtime::WatchReceiver;
         self.raft().metrics().borrow_watched().current_leader.map(NodeId)
@@ -119,12 +119,12 @@ impl Node {
         known.filter(|id| *id != self.id()).collect()
     }
 
-    /// Voters that make a quorum.
+    /// The number of voters in a quorum.
     pub(crate) fn quorum_size(&self) -> usize {
         self.shared.membership.load().membership().voter_ids().count() / 2 + 1
     }
 
-    /// Asks a node how it is.
+    /// Requests a node's status.
     pub(crate) async fn ping(&self, node: NodeId) -> Option<Pong> {
         if node == self.id() {
             return Some(self.pong());
@@ -133,7 +133,7 @@ impl Node {
         read_message(&answer).ok()
     }
 
-    /// Asks a node how it is, and measures on the way.
+    /// Pings a node, and measures the round-trip time and the clock offset.
     pub(crate) async fn measure(&self, node: NodeId) -> Option<Measured> {
         let asked = Instant::now();
         let pong = self.ping(node).await?;
@@ -143,14 +143,14 @@ impl Node {
         Some(Measured { pong, took, ahead_ms })
     }
 
-    /// Measures all others that answer.
+    /// Probes all other members, and returns the results of those that respond.
     pub(crate) async fn measured(&self) -> Vec<(NodeId, Measured)> {
         let asks =
             self.others().into_iter().map(|node| async move { Some((node, self.measure(node).await?)) });
         futures_util::future::join_all(asks).await.into_iter().flatten().collect()
     }
 
-    /// What the wall clocks of this node and of those that were measured show now.
+    /// The current wall-clock times of this node and of the probed nodes.
     pub(crate) fn walls(&self, measured: &[(NodeId, Measured)]) -> Vec<(NodeId, u64)> {
         let now_ms = wall_ms();
         let others = measured.iter().map(|(node, measured)| (*node, measured.ahead_ms));
@@ -158,7 +158,7 @@ impl Node {
         all.map(|(node, ahead_ms)| (node, now_ms.saturating_add_signed(ahead_ms))).collect()
     }
 
-    /// As the leader: a position that a quorum confirms.
+    /// On the leader, a read index confirmed by a quorum.
     pub(crate) async fn leader_read_index(&self) -> Option<u64> {
         let (read, _) = self.raft().get_read_log_id(ReadPolicy::ReadIndex).await.ok()?;
         Some(read.index())
@@ -213,13 +213,14 @@ impl Node {
             why = self.raft_failed() => why,
             generation = self.peers.superseded() => format!(
                 "generation {generation} of this cluster was forced without this node, which is of generation {}: \
-                 it must join anew, with an empty data directory",
+                 it must join again with an empty data directory",
                 self.identity.generation
             ),
         }
     }
 
-    /// Raft's server metrics end with it. They change with vote, leader and members: nobody is woken for each entry.
+    /// Waits for Raft's server metrics channel to close, which it does when Raft exits. These metrics change only with
+    /// the vote, leader or membership, so this task does not wake for each entry.
     async fn raft_failed(&self) -> String {
         use openraft::async_runtime::WatchReceiver;
         let mut server = self.raft().server_metrics();
@@ -229,11 +230,11 @@ impl Node {
         }
         match &self.raft().metrics().borrow_watched().running_state {
             Err(fatal) => fatal.to_string(),
-            Ok(()) => "raft ended".to_owned(),
+            Ok(()) => "raft stopped".to_owned(),
         }
     }
 
-    /// Figures for the metrics page.
+    /// Updates the Prometheus gauges.
     pub(crate) fn gauge(&self) {
         let metrics = self.metrics();
         let leads = metrics.current_leader == Some(self.id().0);
@@ -269,12 +270,12 @@ impl Node {
     }
 }
 
-/// A node's answer to a ping.
+/// The result of probing a node.
 #[derive(Debug, Clone)]
 pub(crate) struct Measured {
     pub(crate) pong: Pong,
     pub(crate) took: Duration,
-    /// How far its wall clock is ahead of this node's, to half of what the answer took.
+    /// How far its wall clock is ahead of this node's, accurate to half the round-trip time.
     pub(crate) ahead_ms: i64,
 }
 
@@ -282,7 +283,7 @@ fn signed(ms: u64) -> i64 {
     i64::try_from(ms).unwrap_or(i64::MAX)
 }
 
-/// Keeps the addresses of peers as the state says them, and tells of those that are gone.
+/// Keeps peer addresses in sync with the state, and publishes removed members.
 pub(crate) async fn follow_addresses(node: Arc<Node>) {
     let mut applied = node.shared.applied.subscribe();
     let mut seen = None;
@@ -310,7 +311,7 @@ pub(crate) async fn follow_addresses(node: Arc<Node>) {
 pub(crate) struct PeerFetch {
     pub(crate) peers: Arc<Peers>,
     pub(crate) shared: Arc<Shared>,
-    /// Members as known at the start, for a node that has no membership yet.
+    /// The members known at startup, for a node that has no Raft membership yet.
     pub(crate) known: Vec<NodeId>,
     pub(crate) stop: watch::Receiver<bool>,
 }
@@ -332,7 +333,7 @@ impl Fetch for PeerFetch {
                 let records = answer.ok().and_then(|bytes| read_message::<Vec<Vec<u8>>>(&bytes).ok());
                 if let Some(records) = records.filter(|records| !records.is_empty()) {
                     answers.push(records.into_iter().map(Stored).collect());
-                    // One good source is the rule; more are asked when it turns out bad.
+                    // One source normally suffices; the second is a fallback if the first is bad.
                     if answers.len() >= 2 {
                         break;
                     }

@@ -1,4 +1,4 @@
-//! From a caller to the log and back.
+//! The path of a proposal from its caller to the Raft log and back.
 
 pub(crate) mod group_limit;
 pub(crate) mod pending;

@@ -1,4 +1,4 @@
-//! The adapter to openraft: its types, and the parts that it drives.
+//! The openraft adapter: its type configuration, storage, state machine and network.
 
 pub(crate) mod index;
 pub(crate) mod log;
@@ -16,7 +16,8 @@ use openraft::alias;
 pub(crate) use records::LogBatch;
 
 openraft::declare_raft_types!(
-    /// Node ids are those of [`tandem_state::NodeId`]; the node's address is a first hint, its record in the state wins.
+    /// Node IDs are those of [`tandem_state::NodeId`]. The address in `Node` is only an initial hint; the node's record
+    /// in the state takes precedence.
     pub(crate) Types: D = LogBatch, R = (), NodeId = u64, Node = openraft::BasicNode,
         AsyncRuntime = runtime::Runtime
 );

@@ -1,5 +1,6 @@
-//! Node-to-node RPC: framed messages over mutual TLS ([`crate::security::tls`]), two connections (lanes) from each node to each
-//! other node, so that heartbeats never wait behind bulk. Inside TLS each connection begins with a [`handshake`].
+//! Node-to-node RPC: framed messages over mutual TLS ([`crate::security::tls`]). Each node sends to each peer over two
+//! connections (lanes), so that heartbeats never wait behind bulk data. Inside TLS, each connection starts with a
+//! [`handshake`].
 
 pub(crate) mod client;
 #[cfg(any(test, feature = "faults"))]
@@ -15,26 +16,26 @@ pub(crate) mod wire;
 use tandem_encoding::Record;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// A connection, whatever wraps it.
+/// A byte stream: TCP, TLS or simulated.
 pub(crate) trait Link: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Link for T {}
 
-/// What a connection is for.
+/// A connection's purpose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Record)]
 pub(crate) enum Lane {
-    /// Appends, votes, heartbeats, renewals of leases.
+    /// Appends, votes, heartbeats and lease renewals.
     #[n(1)]
     Raft,
-    /// All else.
+    /// All other traffic.
     #[n(2)]
     Application,
-    /// Nothing: its end says that the process is gone.
+    /// Carries no traffic. Its closing signals that the process is gone.
     #[n(3)]
     Watch,
 }
 
-/// What is asked.
+/// An RPC method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Method {
     Append,
@@ -52,16 +53,16 @@ pub(crate) enum Method {
     Tell,
     Lease,
     Gone,
-    /// A certificate for the asking member.
+    /// Issues a certificate to the requesting member.
     Certify,
-    /// A cluster key to be kept.
+    /// Stores a new cluster key.
     KeepKey,
-    /// The cluster keys that are kept.
+    /// Returns the stored cluster keys.
     Keys,
     Held,
-    /// The asking node's process is dead.
+    /// An exit notice: the requesting node's process has died.
     Dead,
-    /// A file that is not in the log.
+    /// Replicates a file, outside the Raft log.
     File,
 }
 
@@ -119,7 +120,7 @@ impl Method {
         ALL.into_iter().find(|method| method.byte() == byte)
     }
 
-    /// Which lane carries it.
+    /// The lane that carries this method.
     pub(crate) fn lane(self) -> Lane {
         match self {
             Method::Append

@@ -1,4 +1,4 @@
-//! What the state machine publishes and everything else reads: view, applied position, feed, clock, answers.
+//! The state machine's published output: the view, applied position, event feed, clock and proposal outcomes.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -16,7 +16,7 @@ use crate::proposals::pending::Pending;
 use crate::raft::StoredMembership;
 use crate::reports::status::Joining;
 
-/// See the module.
+/// Written by the state machine and read by the rest of the node.
 pub(crate) struct Shared {
     pub(crate) node: NodeId,
     pub(crate) incarnation: Incarnation,
@@ -26,20 +26,20 @@ pub(crate) struct Shared {
     pub(crate) feed: broadcast::Sender<FeedItem>,
     pub(crate) pending: Pending,
     pub(crate) leases: Arc<Leases>,
-    /// What is being fetched, beside the log.
+    /// The progress of a snapshot or archive transfer.
     pub(crate) joining: Mutex<Option<Joining>>,
-    /// Why the cluster does not take this node.
+    /// Why the cluster refuses this node, if it does.
     refused: Mutex<Option<String>>,
-    /// Processes of other nodes that have died, by the word of who waited for them.
+    /// Peer processes that their watchdogs reported dead.
     deaths: Mutex<BTreeMap<NodeId, Incarnation>>,
     clock: Mutex<Clock>,
     /// The names of present and former nodes. Held while `view` is replaced.
     names: Mutex<Names>,
-    /// States right after the last `Tick`s: positions at which nodes can be compared.
+    /// The states right after the last few `Tick`s. Nodes compare their hashes at these positions.
     kept: Mutex<VecDeque<(u64, State)>>,
 }
 
-/// Feed items that a reader may be behind.
+/// How many feed items a reader may lag.
 const FEED_ITEMS: usize = 8192;
 /// States kept for comparison.
 const KEPT_MAX: usize = 8;
@@ -64,23 +64,23 @@ impl Shared {
         }
     }
 
-    /// What is being fetched now; `None` when nothing is.
+    /// Sets the progress of a snapshot or archive transfer; `None` if there is none.
     pub(crate) fn fetches(&self, joining: Option<Joining>) {
         *self.joining.lock().unwrap_or_else(PoisonError::into_inner) = joining;
     }
 
-    /// Why the cluster did not take this node when it was asked last.
+    /// Why the cluster refused this node at the last attempt.
     pub(crate) fn refused(&self) -> Option<String> {
         self.refused.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The cluster takes this node, or says why not; whether that is news.
+    /// Records the cluster's refusal, or `None` for acceptance. Returns whether the value changed.
     pub(crate) fn note_refused(&self, why: Option<String>) -> bool {
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::replace(&mut *refused, why) != *refused
     }
 
-    /// The deaths that this process was told of.
+    /// The exit notices that this process has received.
     pub(crate) fn deaths(&self) -> MutexGuard<'_, BTreeMap<NodeId, Incarnation>> {
         self.deaths.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -119,7 +119,7 @@ impl Shared {
         self.view.store(Arc::new(view));
     }
 
-    /// Tells this node's proposers what came of their proposals.
+    /// Completes this node's proposals in the batch with their outcomes.
     pub(crate) fn answer(&self, position: u64, batch: &Batch, outcomes: Vec<Outcome>) {
         for (proposal, outcome) in batch.proposals.iter().zip(outcomes) {
             if proposal.origin.node == self.node && proposal.origin.incarnation == self.incarnation {
@@ -128,15 +128,15 @@ impl Shared {
         }
     }
 
-    /// Tells subscribers.
+    /// Sends the events to the feed's subscribers.
     pub(crate) fn feed(&self, position: u64, time: ClusterTime, events: Vec<Event>) {
         if !events.is_empty() {
             let _ = self.feed.send(FeedItem::Applied { position, time, events: events.into() });
         }
     }
 
-    /// A snapshot took the place of entries: proposals of ours that were among them are answered from the window of
-    /// outcomes, and subscribers start over.
+    /// Called after a snapshot is installed. Completes the pending proposals that it covers from the deduplication
+    /// window, and resets the feed's subscribers.
     pub(crate) fn installed(&self, state: &State) {
         if let Some(window) =
             state.nodes.windows.get(&self.node).filter(|w| w.incarnation == self.incarnation)
@@ -150,7 +150,7 @@ impl Shared {
         let _ = self.feed.send(FeedItem::Reset);
     }
 
-    /// Keeps the state at a position at which others keep theirs too.
+    /// Retains the state at a position at which every node does so.
     pub(crate) fn keep_for_hash(&self, position: u64, state: &State) {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.push_back((position, state.clone()));
@@ -159,7 +159,7 @@ impl Shared {
         }
     }
 
-    /// The state kept at a position.
+    /// The state retained at a position.
     pub(crate) fn kept(&self, position: u64) -> Option<State> {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.iter().find(|(at, _)| *at == position).map(|(_, state)| state.clone())
@@ -170,12 +170,12 @@ impl Shared {
         self.clock().now(boot_us())
     }
 
-    /// A stamp, if this node leads.
+    /// The timestamp for a new entry, on the leader.
     pub(crate) fn stamp(&self) -> ClusterTime {
         self.clock().stamp(boot_us(), wall_ms())
     }
 
-    /// Time went forward to here.
+    /// Steps cluster time forward to `to`.
     pub(crate) fn step(&self, to: ClusterTime) {
         self.clock().saw(to, boot_us());
     }

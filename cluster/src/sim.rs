@@ -1,12 +1,12 @@
-//! A simulated machine for a node to run on: its clocks, its network and its disk. Test builds only.
+//! A simulated host for a node: its clocks, network and disk. Test builds only.
 //!
-//! Each machine has a runtime of its own, whose time is tokio's paused one. Whoever simulates lets all of them run, one after
-//! the other, for the same small span, and calls [`Network::advance`] before each: so time is the same everywhere, and goes on
-//! only when nobody has anything to do. A power cut is the drop of a runtime.
+//! Each host has its own tokio runtime with paused time. The simulator runs the hosts in turn for the same small
+//! interval, and calls [`Network::advance`] before each round. Time is therefore equal on all hosts, and advances only
+//! when all tasks are idle. A power cut drops the runtime.
 //!
-//! The doors are four: [`crate::leadership::clock`], [`crate::rpc::net`], [`crate::storage::thread`] and [`crate::storage::disk`]. Each asks whether the running
-//! thread belongs to a [`Host`]. What is not simulated: files themselves (they are real, and only cut), the index in sled,
-//! randomness, TLS.
+//! There are four hooks: [`crate::leadership::clock`], [`crate::rpc::net`], [`crate::storage::thread`] and
+//! [`crate::storage::disk`]. Each checks whether the current thread belongs to a [`Host`]. Files (which are real, and
+//! only truncated), the sled index, randomness and TLS are not simulated.
 
 mod network;
 mod stream;
@@ -21,7 +21,7 @@ pub use stream::Stream;
 
 use crate::storage::disk::faults::Faults;
 
-/// A machine. Clones are handles of the same.
+/// A simulated host. Clones share it.
 #[derive(Debug, Clone)]
 pub struct Host(Arc<Inner>);
 
@@ -33,12 +33,12 @@ struct Inner {
     clocks: Mutex<Clocks>,
 }
 
-/// How a machine's clocks differ from real (simulated) time.
+/// How a host's clocks differ from simulated time.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Clocks {
-    /// When it was switched on, in microseconds of simulated time: the boot-time clock was 0 then.
+    /// The simulated time of boot in microseconds, at which the boot-time clock was 0.
     pub booted_us: u64,
-    /// How much faster the boot-time clock runs, in millionths; slower if negative.
+    /// The boot-time clock's drift in ppm; negative means slow.
     pub drift_ppm: i64,
     /// How far the wall clock is ahead.
     pub wall_ahead_ms: i64,
@@ -48,7 +48,7 @@ thread_local! {
     static HERE: RefCell<Option<Host>> = const { RefCell::new(None) };
 }
 
-/// While this lives, its thread works for a machine.
+/// While this guard lives, the current thread runs as a host.
 #[derive(Debug)]
 pub struct Entered(Option<Host>);
 
@@ -59,43 +59,43 @@ impl Drop for Entered {
 }
 
 impl Host {
-    /// A machine in a network.
+    /// Creates a host in a network.
     pub fn new(network: &Network, machine: MachineId) -> Host {
         let (network, faults, clocks) = (network.clone(), Faults::default(), Mutex::default());
         Host(Arc::new(Inner { machine, network, faults, clocks }))
     }
 
-    /// Makes the thread work for this machine.
+    /// Makes the current thread run as this host.
     #[must_use]
     pub fn enter(&self) -> Entered {
         Entered(HERE.replace(Some(self.clone())))
     }
 
-    /// What its disk does wrong.
+    /// Fault injection for the host's disk.
     pub fn faults(&self) -> &Faults {
         &self.0.faults
     }
 
-    /// Its power goes: nobody hears of it, and of its files is left what was synced and the first `torn` bytes of what
-    /// was not. Its process must be gone.
+    /// Cuts the power without notifying peers. Files keep their synced bytes and the first `torn` unsynced bytes. The
+    /// node's runtime must have been dropped.
     pub fn cut_power(&self, torn: u64) -> io::Result<()> {
         self.0.network.power_off(self.0.machine);
         self.0.faults.cut_power(torn)
     }
 
-    /// Its power is back: it knows nothing of its connections, and its boot-time clock begins anew.
+    /// Restores power: the host's connections are reset, and its boot-time clock restarts at 0.
     pub fn power_on(&self) {
         self.0.network.power_on(self.0.machine);
         let now_us = self.0.network.now_us();
         self.set_clocks(|clocks| clocks.booted_us = now_us);
     }
 
-    /// Sets its clocks right or wrong.
+    /// Changes the host's clocks.
     pub fn set_clocks(&self, set: impl FnOnce(&mut Clocks)) {
         set(&mut self.clocks());
     }
 
-    /// What its boot-time clock shows.
+    /// The host's boot-time clock.
     pub fn boot_us(&self) -> u64 {
         let clocks = *self.clocks();
         let since_us = self.0.network.now_us().saturating_sub(clocks.booted_us);
@@ -117,17 +117,17 @@ impl Host {
     }
 }
 
-/// The machine that the thread works for.
+/// The current thread's host.
 pub(crate) fn host() -> Option<Host> {
     HERE.with_borrow(Clone::clone)
 }
 
-/// Its boot-time clock, in microseconds.
+/// The current host's boot-time clock, in microseconds.
 pub(crate) fn boot_us() -> Option<u64> {
     HERE.with_borrow(|here| here.as_ref().map(Host::boot_us))
 }
 
-/// Its wall clock, in milliseconds.
+/// The current host's wall clock, in milliseconds.
 pub(crate) fn wall_ms() -> Option<u64> {
     HERE.with_borrow(|here| {
         let host = here.as_ref()?;
@@ -136,12 +136,12 @@ pub(crate) fn wall_ms() -> Option<u64> {
     })
 }
 
-/// The faults of its disk.
+/// The current host's disk faults.
 pub(crate) fn disk_faults() -> Option<Faults> {
     HERE.with_borrow(|here| here.as_ref().map(|host| host.faults().clone()))
 }
 
-/// Lets the time pass that a sync of the log takes.
+/// Sleeps for the simulated duration of a log sync.
 pub(crate) async fn sync_takes_time() {
     let delay = host().map(|host| host.faults().sync_delay()).unwrap_or_default();
     tokio::time::sleep(delay).await;

@@ -1,11 +1,11 @@
-//! The newest rules that this process follows, and what it reads by them.
+//! The newest state machine version that this process supports, and version-aware decoding.
 
 use tandem_encoding::{Record, Rules, Unreadable, decode, decode_skipping};
 use tandem_state::snapshot::SnapshotError;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Principal, Refusal};
 
-/// Reads what is stored and applied: what a later release added is an error.
+/// Decodes data that is stored and applied. Fields that a later release added are an error.
 pub(crate) fn read_stored<T: Record>(bytes: &[u8]) -> Result<T, Unreadable> {
     decode(bytes, Rules(newest()))
 }
@@ -26,15 +26,15 @@ pub(crate) fn is_newer_snapshot(error: &SnapshotError) -> bool {
     }
 }
 
-/// Reads what another node says: what a later release added to it is skipped.
+/// Decodes a message from a peer. Fields that a later release added are skipped.
 pub(crate) fn read_message<T: Record>(bytes: &[u8]) -> Result<T, Unreadable> {
     decode_skipping(bytes, Rules(newest()))
 }
 
-/// Makes a command one that every member knows, before it enters the log: what begins with later rules than those in force
-/// has its default in it, or it is refused.
+/// Downgrades a command to the active state machine version before it enters the Raft log, so that every member can
+/// apply it. Newer fields are reset to their defaults, or the command is refused.
 pub(crate) fn follow(command: &mut Command, in_force: u16) -> Result<(), Refusal> {
-    // A test build that passes for an older release does not say either what that one could not.
+    // A test build that emulates an older release also omits the fields that this release would not have.
     if in_force >= NEWEST_APPLY_VERSION {
         return Ok(());
     }
@@ -60,14 +60,14 @@ pub(crate) fn needed_by(principal: &Principal, command: &Command, in_force: u16)
     is_request.then(needed).filter(|needed| *needed > in_force)
 }
 
-/// Those of this release.
+/// The newest state machine version of this release.
 #[cfg(not(feature = "faults"))]
 pub(crate) fn newest() -> u16 {
     NEWEST_APPLY_VERSION
 }
 
-/// Those of this release, or older ones: a test build passes for an older release by the environment's
-/// `TANDEM_APPLY_VERSION`.
+/// The newest state machine version of this release. A test build emulates an older release if `TANDEM_APPLY_VERSION`
+/// is set.
 #[cfg(feature = "faults")]
 pub(crate) fn newest() -> u16 {
     use std::sync::LazyLock;

@@ -1,4 +1,4 @@
-//! Real nodes in one process, over 127.0.0.1 and real files: what a cluster promises while nodes come and go.
+//! Real nodes in one process, over 127.0.0.1 and real files: the cluster's guarantees while nodes stop and start.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
 
@@ -53,7 +53,7 @@ async fn status_says_who_is_there_with_and_without_a_quorum() {
     assert_eq!(status.nodes.iter().map(|node| node.name.as_str()).collect::<Vec<_>>(), ["n1", "n2", "n3"]);
     world.kill(1).await;
     world.kill(2).await;
-    // The goodbye of the second may have been the last that the two agreed on: then its lease runs out.
+    // The second node's lease release may not have committed. Its lease then has to expire.
     let deadline = std::time::Instant::now() + Duration::from_secs(20);
     let down = loop {
         let status = world.node(0).status().await;
@@ -67,7 +67,7 @@ async fn status_says_who_is_there_with_and_without_a_quorum() {
     };
     assert_eq!(down, 2);
     assert!(world.node(0).read_index().await.is_err());
-    assert!(!world.node(0).has_quorum(), "known after the three seconds that the read waited");
+    assert!(!world.node(0).has_quorum(), "the loss is known after the read's 3 s timeout");
     world.stop().await;
 }
 
@@ -148,7 +148,7 @@ async fn a_node_that_fell_far_behind_gets_snapshot_and_archive() {
         assert_eq!(world.node(at).archive().cdrs(&all).unwrap().items.len(), 300);
     }
     world.assert_equal().await;
-    // From its own disk, too.
+    // The node also recovers from its own disk.
     world.kill(lagging).await;
     world.restart(lagging).await;
     world.settle().await;
@@ -162,7 +162,7 @@ async fn a_snapshot_whose_connection_breaks_goes_on_where_it_was() {
     const LIFE: u64 = 256 * 1024;
     let mut world = World::three().await;
     for at in 0..3 {
-        // However long it takes, the log goes on from the snapshot's end, and no second one is needed.
+        // Keep enough log that, however long the transfer takes, no second snapshot is needed.
         world.timing[at].log_keep = 250;
         world.kill(at).await;
         world.restart(at).await;
@@ -181,13 +181,14 @@ async fn a_snapshot_whose_connection_breaks_goes_on_where_it_was() {
         world.propose(writer, end_call(id)).await.outcome.unwrap();
     }
     let whole = world.snapshot_bytes(writer);
-    assert!(whole > 4 * LIFE, "a connection could carry much of it: {whole}");
+    assert!(whole > 4 * LIFE, "the snapshot is too small for this test: {whole}");
 
     let wire = Wire::that_breaks_after(LIFE).await;
     world.restart_behind(lagging, &wire).await;
     let position = world.node(writer).read_index().await.unwrap();
     assert!(world.node(lagging).wait_applied(position, Duration::from_secs(60)).await);
-    // Had it begun anew each time, it would never have come to its end; each break costs a piece, and there are heartbeats.
+    // A transfer that restarted from zero would never finish. Each break costs one chunk, and heartbeats add some
+    // bytes.
     let (bytes, breaks) = wire.carried();
     assert!(breaks >= 4 && bytes < 2 * whole, "{breaks} breaks, {bytes} bytes, the snapshot has {whole}");
     world.assert_equal().await;
@@ -282,7 +283,7 @@ async fn leadership_goes_back_to_the_site_with_most_voters() {
         world.kill(at).await;
         world.restart(at).await;
     }
-    // Two nodes stand in the east. Handed to the west, it does not stay there.
+    // Two nodes are in the east, so leadership does not stay in the west.
     while world.node(0).transfer_leader(world.node(2).node_id()).await.is_err() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
@@ -338,7 +339,7 @@ async fn a_name_that_is_taken_is_refused_at_once_and_free_again_when_its_node_is
     while let Err(error) = world.node(leader).remove(lost).await {
         println!("not removed yet: {error}");
     }
-    world.until_known("it has the name", id, |state| state.nodes.records.contains_key(&id)).await;
+    world.until_known("the new node has the name", id, |state| state.nodes.records.contains_key(&id)).await;
     twin.shutdown().await;
     world.stop().await;
 }
@@ -419,7 +420,7 @@ async fn a_voter_stays_while_too_few_others_have_the_archive_whole() {
     let _ = world.node(damaged).archive().events(None, None, 1).unwrap();
     let file = world.old_events(damaged);
     let whole = std::fs::read(&file).unwrap();
-    // Not in its beginning: that was read when the node was promoted, and is not read again.
+    // Not at the file's start, which was verified when the node was promoted and is not read again.
     let mut rotten = whole.clone();
     rotten[whole.len() / 2] ^= 1;
     std::fs::write(&file, rotten).unwrap();
@@ -482,7 +483,7 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
     let mut world = World::three().await;
     let leaving = (world.leader().await + 1) % 3;
     let id = world.node(leaving).node_id();
-    world.until_known("it holds a lease", id, |view| stands(view, id)).await;
+    world.until_known("the node holds a lease", id, |view| stands(view, id)).await;
     let lease = world.node(leaving).lease();
     assert!(lease.holds() && lease.remaining() > Duration::from_secs(1));
     let mut feed = world.node((leaving + 1) % 3).feed();
@@ -501,7 +502,7 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
     }
     assert!(!names.contains(&"node.fenced"), "the lease expired instead: {names:?}");
     world.restart(leaving).await;
-    world.until_known("it holds one again", id, |view| stands(view, id)).await;
+    world.until_known("the node holds a lease again", id, |view| stands(view, id)).await;
     assert_eq!((world.node(leaving).node_epoch().0, world.node(leaving).lease().holds()), (2, true));
     world.assert_equal().await;
     world.stop().await;
@@ -511,12 +512,12 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
 async fn without_a_quorum_a_node_stops_believing_in_its_lease_and_has_it_back_with_the_quorum() {
     let mut world = World::three().await;
     let id = world.node(0).node_id();
-    world.until_known("it holds a lease", id, |view| stands(view, id)).await;
+    world.until_known("the node holds a lease", id, |view| stands(view, id)).await;
     world.kill(1).await;
     world.kill(2).await;
     let lease = world.node(0).lease();
     world.until_known("its lease runs out", id, |_| !lease.holds()).await;
-    assert_eq!(world.node(0).node_epoch().0, 1, "nobody could say that it is down");
+    assert_eq!(world.node(0).node_epoch().0, 1, "no quorum could declare it down");
     world.restart(1).await;
     world.until_known("it holds it again", id, |_| lease.holds()).await;
     assert_eq!(world.node(0).node_epoch().0, 1, "it was never declared down");

@@ -1,4 +1,5 @@
-//! Who a node is, over real nodes, real TLS and real files: copies, restored directories, tokens, removed nodes, keys.
+//! Node identity, tested with real nodes, TLS and files: copied and restored directories, tokens, removed nodes and
+//! keys.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
 
@@ -16,7 +17,7 @@ use world::{World, tenant};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// Copies a directory; files that are there already are written into, as `cp` does, so that they stay the same files.
+/// Copies a directory. Existing top-level files are overwritten in place, as `cp` does, so they keep their inodes.
 fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
@@ -49,7 +50,7 @@ async fn a_directory_is_for_one_process_and_a_wiped_one_holds_no_node() {
     let mut world = World::three().await;
     let error = world.start_at(2, &world.data(2)).await.err().unwrap();
     assert!(matches!(error, StartError::InUse(_)), "{error}");
-    assert!(tandem_cluster::init(&world.data(2)).is_err(), "a cluster is not made beside a living node");
+    assert!(tandem_cluster::init(&world.data(2)).is_err(), "init must refuse a running node's directory");
     let former = world.node(2).node_id();
     world.kill(2).await;
     std::fs::remove_dir_all(world.data(2)).unwrap();
@@ -61,7 +62,7 @@ async fn a_directory_is_for_one_process_and_a_wiped_one_holds_no_node() {
     world.stop().await;
 }
 
-/// The node that began the cluster would begin it once more, alone, if it took an empty log for its first.
+/// If the first node accepted an empty log, it would bootstrap the cluster a second time, alone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_lost_its_log_does_not_start_not_even_the_one_that_began_the_cluster() {
     let mut world = World::three().await;
@@ -79,7 +80,7 @@ async fn a_node_that_lost_its_log_does_not_start_not_even_the_one_that_began_the
                 assert!(error.contains(&format!("{} lacks all of its log", raft.display())), "{error}");
                 assert!(error.contains("cluster remove"), "{error}");
             }
-            // Nobody made an empty one, which would be believed the next time.
+            // The failed start created no empty log, which the next start would trust.
             assert!(std::fs::read_dir(&raft).map_or(0, Iterator::count) == 0);
         }
         std::fs::remove_dir(&raft).unwrap();
@@ -90,7 +91,7 @@ async fn a_node_that_lost_its_log_does_not_start_not_even_the_one_that_began_the
     world.stop().await;
 }
 
-/// A directory into which the secrets of another node were copied, for all to read.
+/// Covers another node's secrets in the data directory, and secrets that are world-readable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_starts_with_secrets_of_its_own_alone_and_shuts_them() {
     use std::os::unix::fs::PermissionsExt;
@@ -109,8 +110,8 @@ async fn a_node_starts_with_secrets_of_its_own_alone_and_shuts_them() {
     world.stop().await;
 }
 
-/// A directory put back as it was, into the very same files: neither their birth nor their inode tells. It was started
-/// as often as the node was since, so that the incarnation doesn't tell either.
+/// The directory is restored into the same files, so neither birth time nor inode reveals it. It is then started as
+/// often as the original was, so the incarnation does not reveal it either.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_directory_restored_from_before_is_told_to_join_as_new() {
     let mut world = World::three().await;
@@ -122,7 +123,7 @@ async fn a_directory_restored_from_before_is_told_to_join_as_new() {
     world.until_rules_are_newest().await;
     let committed = world.propose(0, tenant("acme")).await;
     world
-        .until_known("the cluster knows how far the node's disk was", restored, |state| {
+        .until_known("the cluster knows the node's durable position", restored, |state| {
             state.nodes.leases.get(&restored).is_some_and(|lease| lease.mark.position >= committed.position)
         })
         .await;
@@ -131,12 +132,13 @@ async fn a_directory_restored_from_before_is_told_to_join_as_new() {
     let node = world.start_at(2, &world.data(2)).await.unwrap();
     let why = tokio::time::timeout(Duration::from_secs(20), node.failed()).await.unwrap();
     assert!(why.contains("its data directory is an older copy"), "{why}");
-    assert!(why.contains("joins as a new one"), "{why}");
+    assert!(why.contains("join it as a new node"), "{why}");
     node.shutdown().await;
     world.stop().await;
 }
 
-/// The end of its newest file is gone: what it had acknowledged a moment ago, and no renewal has told of yet.
+/// The tail of the newest log file is lost. The node had just acknowledged it, and no lease renewal has reported it
+/// yet.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_lost_the_end_of_its_log_is_told_to_join_as_new() {
     let mut world = World::three().await;
@@ -145,12 +147,12 @@ async fn a_node_that_lost_the_end_of_its_log_is_told_to_join_as_new() {
     world.settle().await;
     let hurt = (world.leader().await + 1) % 3;
     world.kill(hurt).await;
-    // What it did not acknowledge is no loss: its goodbye, or a renewal.
+    // Losing only unacknowledged entries, such as the lease release or a renewal, would be harmless.
     world.cut_log(hurt, 600);
     let node = world.start_at(hurt, &world.data(hurt)).await.unwrap();
     let why = tokio::time::timeout(Duration::from_secs(20), node.failed()).await.unwrap();
-    assert!(why.contains("has lost what was written to it"), "{why}");
-    assert!(why.contains("joins as a new one"), "{why}");
+    assert!(why.contains("has lost writes"), "{why}");
+    assert!(why.contains("join it as a new node"), "{why}");
     node.shutdown().await;
     world.stop().await;
 }
@@ -176,10 +178,10 @@ async fn a_node_that_was_removed_is_heard_by_nobody_although_its_certificate_is_
             _ => tokio::time::sleep(Duration::from_millis(50)).await,
         }
     }
-    panic!("still heard: {last:?}");
+    panic!("the removed node is still accepted: {last:?}");
 }
 
-/// Strangers of fifty addresses that connect and say nothing, more than a thousand times a second, until the test ends.
+/// Opens more than 1,000 silent connections a second from fifty loopback addresses, until the result is dropped.
 fn flood(to: [SocketAddr; 3]) -> tokio::task::JoinSet<()> {
     let mut strangers = tokio::task::JoinSet::new();
     for (number, to) in (0..150_u8).zip(to.into_iter().cycle()) {
@@ -210,7 +212,7 @@ async fn a_node_comes_back_and_a_new_one_joins_under_a_flood_of_strangers() {
     world.stop().await;
 }
 
-/// What a node's checkup says of forks.
+/// The result of a node's `forks` health check.
 async fn forks(node: &Cluster) -> Option<(Level, String)> {
     let found = node.checkup().await.into_iter().find(|finding| finding.check == "forks")?;
     Some((found.level, found.what))
@@ -226,7 +228,7 @@ async fn until_it_sees_another_fork(node: &Cluster, name: &str) {
     panic!("not seen: {:?}", forks(node).await);
 }
 
-/// Two survivors are forced, one after the other and apart: two clusters of one name and generation.
+/// Two survivors are forced separately, which gives two clusters with the same ID and generation.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn survivors_that_were_forced_apart_never_mix_and_both_say_so() {
     let mut world = World::three().await;
@@ -257,7 +259,7 @@ async fn survivors_that_were_forced_apart_never_mix_and_both_say_so() {
     assert!(world.node(1).view().tenant_by_name("right").is_none());
     assert!(world.node(2).view().tenant_by_name("left").is_none());
 
-    // The one that was given up hears of it from whichever it meets, and ends; who joins one is of its fork.
+    // The excluded node learns of it from either survivor and stops. A joining node belongs to the fork that it joins.
     let lost = world.start_at(0, &world.data(0)).await.unwrap();
     let why = tokio::time::timeout(Duration::from_secs(20), lost.failed()).await.unwrap();
     assert!(why.contains("generation 2 of this cluster was forced without this node"), "{why}");
@@ -269,7 +271,7 @@ async fn survivors_that_were_forced_apart_never_mix_and_both_say_so() {
     world.stop().await;
 }
 
-/// As a run of `force-quorum` that was stopped in between and done again leaves it.
+/// Produces the state that an interrupted and repeated `force-quorum` leaves.
 fn force_once_more(data: &std::path::Path) {
     let file = data.join("identity.json");
     let text = std::fs::read_to_string(&file).unwrap();
@@ -295,7 +297,7 @@ async fn survivors_that_were_forced_apart_unequally_often_say_so_too() {
     world.stop().await;
 }
 
-/// A token with the address of another node in it.
+/// Replaces the address in a token with another node's.
 fn sent_to(token: &str, made_by: &Cluster, other: &Cluster) -> String {
     let hex = |node: &Cluster| -> String {
         node.address().to_string().bytes().map(|byte| format!("{byte:02x}")).collect()
@@ -333,7 +335,7 @@ async fn each_fault_of_a_token_is_told_to_who_joins() {
     assert!(wrong.to_string().contains("not the one that the token names"), "{wrong}");
     let astray = sent_to(&made_by_two, world.node(1), world.node(0));
     let unknown = join(&astray).await.unwrap_err().to_string();
-    assert!(unknown.contains("not known at the node that made it"), "{unknown}");
+    assert!(unknown.contains("unknown to the node that issued it"), "{unknown}");
     assert!(matches!(join("hello").await, Err(JoinError::BadToken)));
     of_other.stop().await;
     world.stop().await;
@@ -374,7 +376,8 @@ async fn the_cluster_key_is_changed_once_every_member_has_the_new_one() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn certificates_renew_by_themselves_and_nodes_go_on_talking() {
     let mut world = World::three().await;
-    // Far longer than what `init` and `join` gave: all of it is due at once.
+    // This lifetime is far longer than that of the certificates from `init` and `join`, so all are due for renewal at
+    // once.
     world.timing.iter_mut().for_each(|timing| timing.certificate = 400 * 24 * 60 * MINUTE);
     for at in 0..3 {
         let before = std::fs::read(world.data(at).join("secrets.json")).unwrap();
@@ -389,7 +392,7 @@ async fn certificates_renew_by_themselves_and_nodes_go_on_talking() {
     world.stop().await;
 }
 
-/// A witness does not hold the CA's key: full nodes issue for it.
+/// A witness does not hold the CA's key, so full nodes issue its certificates.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_witness_is_given_its_next_certificate_by_a_full_node() {
     let mut world = World::three().await;

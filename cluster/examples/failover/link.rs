@@ -1,4 +1,4 @@
-//! The way to a node: direct, or through a forwarder that holds each piece back for a while.
+//! The network path to a node: direct, or through a TCP proxy that adds latency.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-/// See the module.
+/// A node's listen address and the optional proxy in front of it.
 pub(crate) struct Link {
     delay: Duration,
     inner: SocketAddr,
@@ -22,12 +22,12 @@ impl Link {
         Ok(Link { delay, inner, outer, open: None })
     }
 
-    /// Where the node listens.
+    /// The node's listen address.
     pub(crate) fn inner(&self) -> SocketAddr {
         self.inner
     }
 
-    /// Where it is called.
+    /// The address that peers connect to.
     pub(crate) fn outer(&self) -> SocketAddr {
         self.outer
     }
@@ -46,24 +46,24 @@ impl Link {
                     return;
                 }
                 let Ok(taken) = taken else { continue };
-                // A node that is not there yet: the caller sees its connection end.
+                // If the node is not listening yet, the client sees its connection close.
                 let _ = forward(taken, inner, delay);
             }
         });
         Ok(())
     }
 
-    /// From now on connections are refused.
+    /// Stops the proxy, so that new connections are refused.
     pub(crate) fn close(&mut self) {
         if let Some(open) = self.open.take() {
             open.store(false, Ordering::Release);
-            // Wakes the listener; that it is refused then is what is wanted.
+            // Wakes the accept loop so that it exits. A refused connection is fine.
             let _ = TcpStream::connect(self.outer);
         }
     }
 }
 
-/// A port that nobody has; nothing else on this address takes ports while the bench runs.
+/// A free port. Assumes that nothing else binds ports on this address during the benchmark.
 fn free() -> io::Result<SocketAddr> {
     TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()
 }
@@ -77,7 +77,7 @@ fn forward(taken: TcpStream, inner: SocketAddr, delay: Duration) -> io::Result<(
     Ok(())
 }
 
-/// Carries bytes one way, each piece late, its end too.
+/// Relays one direction of a connection, delaying each chunk and the EOF.
 fn carry(mut from: TcpStream, mut to: TcpStream, delay: Duration) {
     let (pieces, late) = mpsc::sync_channel::<(Instant, Vec<u8>)>(4096);
     std::thread::spawn(move || {
@@ -96,7 +96,7 @@ fn carry(mut from: TcpStream, mut to: TcpStream, delay: Duration) {
                 break;
             }
         }
-        // Both ways: whoever reads here must hear of it.
+        // Shut down both directions, so that the reader of this socket notices too.
         let _ = to.shutdown(Shutdown::Both);
     });
 }

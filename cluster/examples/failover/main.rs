@@ -1,11 +1,11 @@
-//! How long a cluster of three takes no writes when its leader's process is killed: one JSON line.
+//! Measures how long a three-node cluster accepts no writes after its leader is killed. Prints one JSON line.
 //!
 //! `cargo run --release -p tandem-cluster --example failover [KILLS] [DELAY_MS]`
 //!
-//! Each node is a process of its own on 127.0.0.1. After `kill -9` of the leader a write is put to a survivor at once; what
-//! counts is the time from the kill to its commit. The killed node is started again and must have caught up before the next
-//! kill. With a delay, each message between two nodes takes that long, each way, through a forwarder in this program; the
-//! forwarder of a killed node refuses connections like the node itself.
+//! Each node is a separate process on 127.0.0.1. Right after `kill -9` of the leader, a write is proposed on a
+//! survivor; the result is the time from the kill to that commit. The killed node is restarted and must catch up before
+//! the next kill. With a delay, a proxy in this program adds that one-way latency between nodes. The proxy of a killed
+//! node refuses connections, as the node itself would.
 
 mod link;
 mod node;
@@ -74,7 +74,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Waits until all three vote, have the same log, and follow the same leader.
+    /// Waits until all three nodes are voters, have caught up and agree on the leader. Returns the leader's index.
     fn settle(&mut self) -> Result<usize, Failed> {
         let deadline = Instant::now() + Duration::from_secs(60);
         let mut said = Vec::new();
@@ -92,7 +92,7 @@ impl Cluster {
             said = words;
             std::thread::sleep(Duration::from_millis(50));
         }
-        Err(format!("the cluster did not settle in a minute: {said:?}").into())
+        Err(format!("the cluster did not converge within a minute: {said:?}").into())
     }
 
     fn kill_leader(&mut self) -> Result<Duration, Failed> {
@@ -112,13 +112,13 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         for node in &mut self.nodes {
-            // One that is down already is what is wanted.
+            // The node may be down already.
             let _ = node.kill();
         }
     }
 }
 
-/// One node's process, and the way to it.
+/// A node's process and the network path to it.
 struct Node {
     data: PathBuf,
     link: Link,

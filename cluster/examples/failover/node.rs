@@ -1,4 +1,4 @@
-//! The side of one node: it is told what to do line by line, and answers each with a line.
+//! The node process: reads one command per line from stdin and prints one reply line for each.
 
 use std::io::{BufRead, Write};
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use super::support::{self, Failed};
 pub(crate) fn run(mut args: impl Iterator<Item = String>) -> Result<(), Failed> {
     let mut next = || args.next().ok_or("node DATA LISTEN ADVERTISE");
     let data = PathBuf::from(next()?);
-    let name = data.file_name().and_then(|name| name.to_str()).ok_or("a data directory")?.to_owned();
+    let name = data.file_name().and_then(|name| name.to_str()).ok_or("invalid data directory")?.to_owned();
     let mut config = support::config(name, data);
     (config.listen, config.advertise) = (next()?.parse()?, next()?);
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
@@ -55,8 +55,8 @@ async fn answer(node: &Cluster, question: &str, at: usize) -> String {
     }
 }
 
-/// Entries that a node may be behind and has caught up: leases are renewed all the time, and over a long link some are always
-/// on their way.
+/// How many entries a node may lag and still count as caught up. Leases are renewed continuously, so on a slow link
+/// some entries are always in flight.
 const LAG: u64 = 16;
 
 async fn status(node: &Cluster) -> String {
@@ -69,12 +69,13 @@ async fn status(node: &Cluster) -> String {
     let voting = |one: &&tandem_cluster::NodeStatus| {
         matches!(one.raft, RaftRole::Leader | RaftRole::Follower) && one.applied + LAG >= one.last_log
     };
-    // Who holds a lease has heard of it from the leader. That others name one says nothing of a node that has just started.
+    // Holding a lease shows that this node is in contact with the leader. Right after a restart, the status that peers
+    // report does not show that.
     let voters = if node.lease().holds() { status.nodes.iter().filter(voting).count() } else { 0 };
     format!("{role} voters={voters} leader={}", status.leader.unwrap_or_default())
 }
 
-/// Something that changes each time.
+/// A configuration change that differs for each `at`.
 fn write(at: usize) -> Command {
     let limits = Limits { calls: u32::try_from(at).ok(), ..Limits::default() };
     Command::Configure { changes: vec![support::tenant("acme", limits)] }

@@ -1,4 +1,4 @@
-//! What the measuring programs share: a node on this machine, and commands for it.
+//! Shared by the benchmarks: the configuration of a local node, and command builders.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use tandem_state::{
 
 pub(crate) type Failed = Box<dyn std::error::Error + Send + Sync>;
 
-/// A node at a free port of this machine.
+/// A node on a free local port, with production timing.
 pub(crate) fn config(name: String, data: PathBuf) -> NodeConfig {
     NodeConfig { timing: Timing::default(), ..NodeConfig::test(name, data) }
 }
@@ -30,7 +30,7 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
     })
 }
 
-/// Extensions of a tenant, `count` from the number `first` on.
+/// `count` extensions of a tenant, numbered from `first`.
 pub(crate) fn extensions(tenant: &str, first: u32, count: u32) -> impl Iterator<Item = ConfigChange> {
     let of_one = |number: u32| Extension {
         number: number.to_string(),
@@ -47,12 +47,12 @@ pub(crate) fn configure(name: &str, first: u32, count: u32) -> Command {
     Command::Configure { changes: changes.collect() }
 }
 
-/// The key of each extension's one phone.
+/// The binding key of each extension's only phone.
 pub(crate) fn key() -> BindingKey {
     BindingKey::Instance("urn:uuid:bench".into(), 1)
 }
 
-/// A phone registers, anew or in the place of an earlier binding.
+/// Registers a phone, as a new binding or as a refresh of `replaces`.
 pub(crate) fn bind(
     (node, node_epoch): (NodeId, NodeEpoch),
     (tenant, number): (TenantId, &str),

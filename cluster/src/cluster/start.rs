@@ -1,4 +1,4 @@
-//! Bringing a node up in order, and down again.
+//! Node startup and shutdown.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -48,7 +48,7 @@ use crate::storage::health::Health;
 use crate::storage::segment::SegmentError;
 use crate::version;
 
-/// A node that was started.
+/// A running node and the resources that shutdown releases.
 pub(crate) struct Running {
     pub(crate) node: Arc<Node>,
     pub(crate) address: SocketAddr,
@@ -94,7 +94,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let storage = Storage { disk, health: Arc::default() };
     let health = Arc::clone(&storage.health);
     let (stores, files) = open_stores(data, config.timing, storage).await?;
-    // After its log was made: of a node that ever ran there is one.
+    // Only after the log is created: a node that has ever run must have a log.
     let incarnation = raise_incarnation(data, &lock)?;
     let record = record(&config, &identity, incarnation, address);
 
@@ -197,7 +197,7 @@ impl Running {
         }
         self.node.health.stop();
         if let Err(error) = self.node.raft().shutdown().await {
-            tracing::warn!(%error, "raft did not stop in order");
+            tracing::warn!(%error, "raft did not shut down cleanly");
         }
         self.log.close().await;
         self.archive.close().await;
@@ -213,7 +213,7 @@ impl Drop for Running {
     }
 }
 
-/// A number for this process.
+/// A random ID for this process.
 fn drawn(data: &Path) -> Result<u64, StartError> {
     random_number().map_err(|source| StartError::Io { path: data.display().to_string(), source })
 }
@@ -314,7 +314,7 @@ fn raft_config(cluster_name: String, timing: Timing) -> Config {
         heartbeat_interval: ms(timing.heartbeat),
         election_timeout_min: ms(timing.election_min),
         election_timeout_max: ms(timing.election_max),
-        // Installing may have to fetch archive records first.
+        // Installing a snapshot may have to fetch archive records first.
         install_snapshot_timeout: 600_000,
         max_payload_entries: 64,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(timing.snapshot_after),
@@ -322,14 +322,14 @@ fn raft_config(cluster_name: String, timing: Timing) -> Config {
         replication_lag_threshold: timing.snapshot_after * 2,
         purge_batch_size: 16,
         enable_pre_vote: Some(true),
-        // A restarted leader stands for election like anybody: how far it had committed is not synced.
+        // A restarted leader must win a new election, because its commit index is not synced to disk.
         enable_leader_restore: Some(false),
         backoff: "50ms 100ms 200ms ..400ms".to_owned(),
         ..Config::default()
     }
 }
 
-/// The node that `init` made begins the cluster with itself.
+/// On the node that `init` created, initialises Raft with that node as the only voter.
 async fn begin_cluster(node: &Node) -> Result<(), StartError> {
     let raft_error = |e: &dyn std::fmt::Display| StartError::Raft(e.to_string());
     if !node.identity.first || node.raft().is_initialized().await.map_err(|e| raft_error(&e))? {

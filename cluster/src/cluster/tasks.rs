@@ -1,5 +1,5 @@
-//! The cluster's background tasks. None of them ends unnoticed in a panic: it is restarted, or the process ends and the
-//! other nodes take over its calls.
+//! Supervision of the cluster's background tasks. A task that panics is either restarted, or aborts the process so that
+//! the other nodes take over its calls.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -12,17 +12,17 @@ use crate::node::Node;
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(30);
 
-/// Spawns a task that the node cannot work without, and that cannot be started a second time.
+/// Spawns a task that the node needs and that cannot be restarted. A panic aborts the process.
 pub(super) fn abort_on_panic(name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
     tokio::spawn(async move {
         if AssertUnwindSafe(work).catch_unwind().await.is_err() {
-            tracing::error!(task = name, "a vital task panicked: the node stops");
+            tracing::error!(task = name, "a critical task panicked; aborting the node");
             std::process::abort();
         }
     });
 }
 
-/// The same for one that is dropped when the node stops.
+/// Like [`abort_on_panic`], and cancels the task when the node stops.
 pub(super) fn vital(node: &Node, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
     let mut stop = node.stop.subscribe();
     abort_on_panic(name, async move {

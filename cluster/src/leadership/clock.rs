@@ -1,33 +1,34 @@
-//! Cluster time: how the leader stamps, and what the others reckon in between. Pure; see DESIGN section 2.
+//! Cluster time: how the leader timestamps entries, and how the other nodes estimate the time between entries.
+//! [`Clock`] itself reads no system clock.
 
 use tandem_state::ClusterTime;
 
-/// Reckons cluster time from stamps seen and the boot-time clock.
+/// Estimates cluster time from applied timestamps and the boot-time clock.
 ///
-/// Stamps are seen late (by a commit), never early, so the greatest of recent differences between stamp and clock is
-/// the best one. It leaks slowly, so that clocks of different speed don't carry it away.
+/// A timestamp arrives late by the commit latency and never early, so the largest recent offset between timestamp and
+/// clock is the most accurate. The offset decays slowly, so that clock drift cannot accumulate.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Clock {
-    /// Cluster time minus boot time, in microseconds, and the boot time at which it was right.
+    /// Cluster time minus boot time in microseconds, as of the boot time `at_us`.
     offset_us: i128,
     at_us: i128,
     told_ms: u64,
-    /// Before the first stamp it is 0 o'clock.
+    /// Until the first timestamp, cluster time starts at 0.
     begun: bool,
 }
 
-/// Slew and leak: one part in so many.
+/// The slew and decay rates, as one part in this many.
 const SLEW: i128 = 1000;
 const LEAK: i128 = 500;
 
-/// More missing than this is stepped, not slewed.
+/// A larger lag is stepped instead of slewed.
 pub(crate) const STEP_MS: u64 = 5_000;
-/// The same when a process leads for the first time. After a start of all nodes the time without them is missing, and calls that went on
-/// would be billed without it; a later step would add it to other calls.
+/// The step threshold when a process leads for the first time. After a restart of all nodes, cluster time lacks the
+/// downtime: calls that survived would be billed without it, and a later step would add it to other calls.
 pub(crate) const FIRST_STEP_MS: u64 = 250;
 
 impl Clock {
-    /// A stamp was applied at `boot_us` of the boot-time clock.
+    /// Records a timestamp that was applied at `boot_us` on the boot-time clock.
     pub(crate) fn saw(&mut self, stamp: ClusterTime, boot_us: u64) {
         let boot = i128::from(boot_us);
         let seen = i128::from(stamp.0) * 1000 - boot;
@@ -37,7 +38,7 @@ impl Clock {
         self.begun = true;
     }
 
-    /// Cluster time at `boot_us`; never less than it said before.
+    /// Cluster time at `boot_us`. Monotonic.
     pub(crate) fn now(&mut self, boot_us: u64) -> ClusterTime {
         self.begin(boot_us);
         let ms = u64::try_from((self.offset_us + i128::from(boot_us)) / 1000).unwrap_or(0);
@@ -52,7 +53,7 @@ impl Clock {
         u64::try_from(i128::from(wall_ms) - now_ms).unwrap_or(0)
     }
 
-    /// The leader's stamp: time went on by the boot-time clock, drawn towards the wall clock at a bounded rate.
+    /// The leader's timestamp: advances with the boot-time clock, and slews towards the wall clock at a bounded rate.
     pub(crate) fn stamp(&mut self, boot_us: u64, wall_ms: u64) -> ClusterTime {
         self.begin(boot_us);
         let boot = i128::from(boot_us);
@@ -70,7 +71,7 @@ impl Clock {
     }
 }
 
-/// The boot-time clock in microseconds: goes on while the machine sleeps, is never set.
+/// `CLOCK_BOOTTIME` in microseconds: it advances during suspend and is never set.
 pub(crate) fn boot_us() -> u64 {
     #[cfg(feature = "faults")]
     if let Some(boot_us) = crate::sim::boot_us() {
@@ -97,7 +98,7 @@ pub(crate) fn wall_ms() -> u64 {
 #[cfg(feature = "faults")]
 static SET_OFF_MS: std::sync::atomic::AtomicI64 = std::sync::atomic::AtomicI64::new(0);
 
-/// Sets this process's wall clock off by so much, as somebody does who sets a machine's clock. Test builds only.
+/// Offsets this process's wall clock, to simulate a wrongly set system clock. Test builds only.
 #[cfg(feature = "faults")]
 pub fn set_wall_off(by_ms: i64) {
     SET_OFF_MS.store(by_ms, std::sync::atomic::Ordering::Relaxed);
@@ -108,7 +109,7 @@ pub(crate) fn wall_s() -> u64 {
     wall_ms() / 1000
 }
 
-/// The median of a quorum's wall clocks, if those of a quorum agree with it within 2 s.
+/// The median of the wall clocks, if a quorum of them is within 2 s of it.
 pub(crate) fn median_of_quorum(mut walls_ms: Vec<u64>, quorum: usize) -> Option<u64> {
     const AGREE_MS: u64 = 2_000;
     walls_ms.sort_unstable();

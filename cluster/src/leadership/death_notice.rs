@@ -1,8 +1,9 @@
-//! The death notice: who waited for a node's process tells the other members that the kernel has reaped it, so that
-//! nobody has to wait for its lease.
+//! Exit notices. After the watchdog has reaped a node's process, it notifies the other members, so that they need not
+//! wait for the lease to expire.
 //!
-//! The process leaves its [`Testament`] with whoever waits for it. The notice is its node's own word: it goes over mutual
-//! TLS with that node's certificate, from the very process that the members know, and ends that process's lease alone.
+//! The process gives its [`ExitNotice`] to the watchdog in advance. The notice is authenticated as the node itself: it
+//! is sent over mutual TLS with the node's certificate, identifies the exact process that the members know, and ends
+//! only that process's lease.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -24,7 +25,8 @@ use crate::rpc::{Lane, Method};
 use crate::security::secrets::Secrets;
 use crate::version::read_message;
 
-/// What a process leaves with the one who waits for its end. Opaque outside; as bytes it goes through a pipe.
+/// The data that the watchdog needs to announce a process's exit. Opaque to other crates; it is passed through a pipe
+/// as bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Testament {
     #[n(1)]
@@ -35,28 +37,28 @@ pub struct Testament {
 }
 
 impl Testament {
-    /// As bytes.
+    /// Encodes the notice.
     pub fn to_bytes(&self) -> Vec<u8> {
         encode(self)
     }
 
-    /// From such bytes.
+    /// Decodes the output of [`ExitNotice::to_bytes`].
     pub fn of_bytes(bytes: &[u8]) -> Option<Testament> {
         read_message(bytes).ok()
     }
 }
 
-/// How often the end of a lease is proposed again, and for how long.
+/// The retry interval and the timeout for proposing `EndLease`.
 const AGAIN: Duration = Duration::from_millis(20);
 const TAKEN_WAIT: Duration = Duration::from_secs(3);
 
-/// Tells the members that the process is dead, from the data directory that was its own; gives up after `wait`. How many
-/// of them know it now.
+/// Notifies the members that the process has died, using the secrets in its data directory. Gives up after `wait`.
+/// Returns how many members acknowledged.
 pub async fn tell_death(data: &Path, testament: Testament, wait: Duration) -> usize {
     let secrets = match Secrets::open(data, testament.who.cluster, testament.who.node) {
         Ok(secrets) => Arc::new(secrets),
         Err(error) => {
-            tracing::warn!(%error, "no notice of the process's end can be given");
+            tracing::warn!(%error, "cannot send the exit notice");
             return 0;
         }
     };
@@ -68,7 +70,7 @@ pub async fn tell_death(data: &Path, testament: Testament, wait: Duration) -> us
             match told {
                 Ok(Ok(())) => true,
                 Ok(Err(error)) => {
-                    tracing::info!(node = %peer, %error, "a member does not hear of the process's end");
+                    tracing::info!(node = %peer, %error, "cannot deliver the exit notice to a member");
                     false
                 }
                 Err(_) => false,
@@ -103,8 +105,8 @@ async fn tell(secrets: &Secrets, who: &Client, peer: NodeId, address: &str) -> R
     }
 }
 
-/// Of the nodes that are known to be dead, and not down yet, the one whose lease ends next: that with the fewest calls, for
-/// the calls of another would be given to it.
+/// Of the dead nodes that are not yet declared down, the one whose lease should end next. That is the one with the
+/// fewest calls, because it would otherwise be chosen to take over another dead node's calls.
 fn next(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> {
     let is_dead = |node: NodeId| {
         view.nodes.records.get(&node).map(|record| record.incarnation) == deaths.get(&node).copied()
@@ -115,7 +117,7 @@ fn next(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> 
 }
 
 impl Node {
-    /// What this process leaves.
+    /// This process's exit notice.
     pub(crate) fn testament(&self) -> Testament {
         let view = self.shared.view.load();
         let others = view.nodes.records.values().filter(|record| record.id != self.id());
@@ -123,9 +125,9 @@ impl Node {
         Testament { who: self.peers.introduction().clone(), peers }
     }
 
-    /// A member's process is dead, by its own guard's word: its lease ends.
+    /// Handles an exit notice from a member's watchdog by ending that member's lease.
     pub(crate) async fn take_death(&self, node: NodeId, incarnation: Incarnation) -> Result<(), String> {
-        tracing::warn!(%node, %incarnation, "a node's process has died, says who waited for it");
+        tracing::warn!(%node, %incarnation, "a node's watchdog reports that its process has died");
         metrics::counter!("tandem_death_notices_total").increment(1);
         self.shared.deaths().insert(node, incarnation);
         let ended = async {
@@ -140,6 +142,6 @@ impl Node {
                 tokio::time::sleep(AGAIN).await;
             }
         };
-        tokio::time::timeout(TAKEN_WAIT, ended).await.map_err(|_| "no leader took it in time".to_owned())
+        tokio::time::timeout(TAKEN_WAIT, ended).await.map_err(|_| "no leader committed it in time".to_owned())
     }
 }

@@ -1,9 +1,9 @@
-//! An election as soon as the leader's process is gone, instead of after its silence.
+//! Fast elections: replace a leader as soon as its process is gone, without waiting for the election timeout.
 //!
-//! Each follower keeps a connection to the leader that nothing is ever sent on. When the kernel of a dead process closes it
-//! and refuses the next, that is a hint, and not yet proof: one mistaken observer must not depose a leader that serves
-//! the others. So it is told to the other voters, and only when a quorum of them has found the same, each by itself, they
-//! elect one of their number at once. Whatever they are mistaken about, the vote itself is Raft's, and safe.
+//! Each follower keeps an idle connection to the leader. If the kernel closes it and refuses the next one, the process
+//! is probably dead. That is only a hint: one mistaken follower must not depose a leader that serves the others. So the
+//! follower reports it to the other voters, and they elect one of themselves at once only after a quorum has observed
+//! the same independently. The vote itself is Raft's, so a wrong report cannot violate safety.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,12 +21,12 @@ use crate::raft::Vote;
 use crate::raft::records::VoteRecord;
 use crate::rpc::Method;
 
-/// Who was not chosen waits so long, and a round trip, for the one who was, then stands itself.
+/// A voter that was not chosen waits this long, plus a round trip, for the chosen one to win. Then it campaigns itself.
 const CHOSEN_WAIT: Duration = Duration::from_millis(60);
-/// How long another voter may take to hear of a finding or to be asked for a round trip; by then the ordinary election has begun.
+/// The timeout for sending a report or a ping to another voter. After it, the ordinary election has begun.
 const TELL_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// What a follower found: the leader of this vote is gone, and this is how far its own log goes.
+/// A follower's report that the leader of `vote` is gone, with the follower's last log index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct Finding {
     #[n(1)]
@@ -35,23 +35,23 @@ pub(crate) struct Finding {
     last_log: u64,
 }
 
-/// What the voters found, each by itself.
+/// The voters' independent reports.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     found: BTreeMap<NodeId, Finding>,
-    /// The vote that was acted on.
+    /// The last vote that triggered a fast election.
     acted: Option<Vote>,
 }
 
 impl Findings {
-    /// Takes what `node` found, or found again. Findings about other votes are out of date.
+    /// Records a node's report, and discards reports about other votes.
     fn add(&mut self, node: NodeId, finding: Finding) {
         self.found.retain(|_, other| other.vote == finding.vote);
         self.found.insert(node, finding);
     }
 
-    /// Whom to elect, once: when this node and others, together a quorum, have found the leader of `vote` gone. It is the one
-    /// with the longest log, of several the one with the lowest id, so that all choose the same.
+    /// The node to elect, once a quorum that includes this node has reported the leader of `vote` gone. Returns it only
+    /// once per vote. All voters choose the same node: the longest log, then the lowest ID.
     fn verdict(&mut self, me: NodeId, vote: Vote, quorum: usize) -> Option<NodeId> {
         let found = || self.found.iter().filter(|(_, finding)| finding.vote == vote.into());
         let proven =
@@ -66,7 +66,7 @@ impl Findings {
     }
 }
 
-/// Where a node keeps them.
+/// A node's [`LossReports`] behind a lock.
 #[derive(Debug, Default)]
 pub(crate) struct Observed(Mutex<Findings>);
 
@@ -76,7 +76,7 @@ impl Observed {
     }
 }
 
-/// Watches whoever leads, until the node stops.
+/// Watches the current leader until the node stops.
 pub(crate) async fn watch(node: Arc<Node>) {
     loop {
         let led = node.until_led().await;
@@ -85,14 +85,14 @@ pub(crate) async fn watch(node: Arc<Node>) {
             () = node.peers.until_gone(leader) => {}
             () = node.until_not(led) => continue,
         }
-        tracing::info!(node = %leader, "the leader's connections ended and it takes no new ones");
+        tracing::info!(node = %leader, "the leader closed its connections and refuses new ones");
         node.found_gone(leader, vote).await;
         node.until_not(led).await;
     }
 }
 
 impl Node {
-    /// Another voter's finding.
+    /// Handles another voter's report.
     pub(crate) fn take_finding(self: &Arc<Node>, from: NodeId, finding: Finding) {
         let is_voter = self.shared.membership.load().membership().voter_ids().any(|id| id == from.0);
         if is_voter {
@@ -117,19 +117,20 @@ impl Node {
         let (vote, me, quorum) = (self.metrics().vote, self.id(), self.quorum_size());
         if let Some(chosen) = self.observed.with(|findings| findings.verdict(me, vote, quorum)) {
             metrics::counter!("tandem_raft_early_elections_total").increment(1);
-            tracing::info!(%chosen, "a quorum found the leader gone: it is replaced");
+            tracing::info!(%chosen, "a quorum reports the leader gone; starting an election");
             tokio::spawn(Arc::clone(self).replace_leader(vote, chosen));
         }
     }
 
-    /// Clears what is left of the dead leader's time, and stands for election if chosen, or if who was chosen did not win.
+    /// Cancels the dead leader's Raft leader lease. Campaigns if this node was chosen, or if the chosen node does not
+    /// win.
     async fn replace_leader(self: Arc<Node>, vote: Vote, chosen: NodeId) {
         let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, chosen.0, None)).await;
         if chosen == self.id() {
             return;
         }
-        // It may have heard of this node's finding one way later, and its request takes another: over a long link who did not
-        // wait for both would split the vote each time.
+        // The chosen node may receive this node's report one trip later, and its vote request takes another trip. On a
+        // slow link, not waiting for both would split the vote every time.
         let _ = self.peers.call(chosen, Method::Ping, Bytes::new(), TELL_TIMEOUT).await;
         tokio::time::sleep(CHOSEN_WAIT).await;
         if self.metrics().vote == vote {
@@ -138,7 +139,7 @@ impl Node {
         }
     }
 
-    /// Waits until this node is a voter and follows somebody.
+    /// Waits until this node is a voter and follows a leader.
     async fn until_led(&self) -> (NodeId, Vote) {
         let mut metrics = self.raft().server_metrics();
         loop {
@@ -151,7 +152,7 @@ impl Node {
         }
     }
 
-    /// Waits until it follows another, or the same under another vote.
+    /// Waits until the leader or its vote changes.
     async fn until_not(&self, led: (NodeId, Vote)) {
         let mut metrics = self.raft().server_metrics();
         while self.led() == Some(led) {

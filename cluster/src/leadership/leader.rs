@@ -1,8 +1,7 @@
-//! What a node does while it leads: gathers proposals into entries and stamps them, lets time pass, raises the rules in
-//! force.
+//! The leader's duties: batch proposals into timestamped entries, propose `Tick`, and raise the state machine version.
 //!
-//! Whether it leads is decided by Raft when an entry is written, never by looking at a metric: those only tell whom
-//! to ask first.
+//! Only Raft decides whether this node leads, when an entry is written. Raft's metrics are just a hint about which node
+//! to try first.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -27,27 +26,27 @@ use crate::version;
 /// Proposals from one node, waiting to be put into an entry.
 pub(crate) struct Submission {
     pub(crate) proposals: Vec<Proposal>,
-    /// Told once they are applied on the leader, or that they should be sent elsewhere (to whom, if known).
+    /// Receives `Ok` once the proposals are applied on the leader, or else the current leader, if known.
     pub(crate) told: oneshot::Sender<Result<(), NotLeader>>,
 }
 
-/// This node does not lead.
+/// This node is not the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct NotLeader {
     #[n(1)]
     pub(crate) leader: Option<NodeId>,
 }
 
-/// Proposals in one entry.
+/// The maximum number of proposals in one entry.
 const PROPOSALS_MAX: usize = 1024;
-/// Bytes of proposals in one entry, roughly.
+/// The approximate size limit of one entry.
 const ENTRY_BYTES_MAX: usize = 256 * 1024;
-/// A clock that was found wrong is not asked about again for so long.
+/// After the peers' clocks did not confirm a step, the leader waits this long before it asks again.
 const STEP_PAUSE: Duration = Duration::from_secs(10);
 
 type Written = oneshot::Receiver<ClientWriteResult<Types>>;
 
-/// Gathers submissions until the node stops.
+/// Batches submissions into entries until the node stops.
 pub(crate) async fn gather(node: Arc<Node>, mut lanes: Lanes) {
     let group_limit = GroupLimit::new();
     let mut step_tried: Option<Instant> = None;
@@ -73,8 +72,8 @@ pub(crate) async fn gather(node: Arc<Node>, mut lanes: Lanes) {
     }
 }
 
-/// A renewal does not wait until others were asked for the time: whichever is there first, commands about leases or the
-/// answer.
+/// Returns lease commands or `answer`, whichever is ready first, so that renewals do not wait while the peers' clocks
+/// are queried.
 async fn beside_leases<T>(
     answer: impl Future<Output = T>,
     leases: &mut mpsc::Receiver<Submission>,
@@ -86,7 +85,7 @@ async fn beside_leases<T>(
     }
 }
 
-/// Puts an entry into the log. Entries enter it in the order of their stamps; their ends are waited for beside.
+/// Appends an entry to the Raft log. Entries are appended in timestamp order; a spawned task awaits each result.
 async fn write(node: &Node, permit: Option<GroupPermit>, Gathered { proposals, told, .. }: Gathered) {
     metrics::histogram!("tandem_raft_entry_proposals").record(proposals.len() as f64);
     let batch = LogBatch::from(Batch { stamp: node.shared.stamp(), proposals });
@@ -101,7 +100,7 @@ async fn write(node: &Node, permit: Option<GroupPermit>, Gathered { proposals, t
     });
 }
 
-/// What goes into the next entry.
+/// The contents of the next entry.
 #[derive(Default)]
 struct Gathered {
     proposals: Vec<Proposal>,
@@ -110,7 +109,7 @@ struct Gathered {
 }
 
 impl Gathered {
-    /// What waits in the lane of leases.
+    /// Drains the lease lane.
     fn of_leases(first: Submission, leases: &mut mpsc::Receiver<Submission>) -> Gathered {
         let mut gathered = Gathered::default();
         gathered.add(first);
@@ -136,7 +135,7 @@ impl Gathered {
     }
 }
 
-/// The next entry: of commands about leases at once, of all else when it may go. What waits for that keeps waiting.
+/// The next entry. Lease commands go at once. Other proposals need a group permit, and stay in `waiting` until then.
 async fn next_entry(
     group_limit: &GroupLimit,
     waiting: &mut Gathered,
@@ -149,7 +148,7 @@ async fn next_entry(
     }
 }
 
-/// Waits until the entry may go; it takes what comes meanwhile, as far as that fits.
+/// Waits for a group permit, and meanwhile adds submissions until the entry is full.
 async fn depart(
     group_limit: &GroupLimit,
     gathered: &mut Gathered,
@@ -184,7 +183,7 @@ async fn end_of(written: Written) -> Result<(), NotLeader> {
     }
 }
 
-/// About how many bytes a proposal takes. The most frequent ones are small and not measured.
+/// A proposal's approximate encoded size. The most frequent commands are small and are not measured.
 fn weight(proposal: &Proposal) -> usize {
     if matches!(proposal.command, Command::Renew { .. } | Command::Tick | Command::StepTime { .. }) {
         return 64;
@@ -192,7 +191,8 @@ fn weight(proposal: &Proposal) -> usize {
     encode(proposal).len()
 }
 
-/// Cluster time is more than `step_ms` behind this node's clock: is it, by the median of a quorum?
+/// Called when cluster time lags this node's clock by more than `step_ms`. Returns a `StepTime` proposal if the median
+/// of a quorum's clocks confirms the lag.
 async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
     let walls = node.walls(&node.measured().await).into_iter().map(|(_, wall_ms)| wall_ms).collect();
     let median = median_of_quorum(walls, node.quorum_size());
@@ -202,7 +202,7 @@ async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
             tracing::info!(
                 from = now.0,
                 to = to.0,
-                "cluster time is stepped to the median of a quorum's clocks"
+                "stepping cluster time to the median of a quorum's clocks"
             );
             node.shared.step(to);
             let (seq, _) =
@@ -221,7 +221,8 @@ async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
     }
 }
 
-/// While this node leads: proposes `Tick`, raises the rules in force, hands leadership home.
+/// While this node leads: proposes `Tick`, raises the state machine version, and transfers leadership to the preferred
+/// site.
 pub(crate) async fn tend(node: Arc<Node>) {
     const LOOK: Duration = Duration::from_millis(200);
     let mut ticked = Instant::now();
@@ -250,10 +251,10 @@ pub(crate) async fn tend(node: Arc<Node>) {
     }
 }
 
-/// A raise that came to nothing is proposed again after this.
+/// The retry interval for `RaiseApplyVersion`.
 const RAISE_PAUSE: Duration = Duration::from_secs(2);
 
-/// Raises the rules in force once every member has said that it can follow newer ones.
+/// Raises the state machine version once every member has announced support for a newer one.
 fn raise_rules(node: &Arc<Node>, raised: &mut Option<Instant>) {
     let view = node.shared.view.load();
     let membership = node.shared.membership.load();
@@ -267,7 +268,7 @@ fn raise_rules(node: &Arc<Node>, raised: &mut Option<Instant>) {
     tracing::info!(
         from = view.apply_version,
         to,
-        "every member can follow newer rules: they are put in force"
+        "all members support a newer state machine version; activating it"
     );
     let node = Arc::clone(node);
     let raise = Command::RaiseApplyVersion { to };
@@ -297,7 +298,7 @@ mod tests {
                 lane.try_send(renewal(seq)).unwrap();
             }
             let ControlFlow::Continue(gathered) = beside_leases(asked.as_mut(), &mut leases).await else {
-                panic!("nobody has answered");
+                panic!("the clock query is still pending");
             };
             assert_eq!(gathered.proposals.len() as u64, expected);
         }

@@ -1,8 +1,8 @@
-//! This node's lease, and its look at the others': the clock, the lane and the handle around the machines of
-//! [`tandem_state::nodes::lease`].
+//! Drives the lease machines of [`tandem_state::nodes::lease`], which renew this node's lease and watch the peers'
+//! leases. This module adds the clock, the priority lane and the [`Lease`] handle.
 //!
-//! What the log says is told to the machines by apply itself, before a view is published, so that an epoch that moved on
-//! ends the lease no later than anybody can see it. Everything that may act asks a [`Lease`].
+//! Apply updates the machines before it publishes a view, so an epoch change ends the lease before any reader can see
+//! the new epoch. Everything that acts for the node checks a [`Lease`] first.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -23,17 +23,17 @@ use crate::node::Node;
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
-/// This node's own lease: a cheap handle without a lock, to be asked at the moment of acting.
+/// A cheap, lock-free handle to this node's lease. Check it at the moment of acting.
 #[derive(Clone)]
 pub struct Lease(pub(crate) Arc<Leases>);
 
 impl Lease {
-    /// Whether this node may act now. A lease counts as ended a little early, and at once when its epoch moves on.
+    /// Whether this node may act now. The lease counts as expired slightly early, and at once when the epoch changes.
     pub fn holds(&self) -> bool {
         self.0.belief.load().holds(boot_ms())
     }
 
-    /// The epoch under which this node acts, while it believes in one.
+    /// The epoch of the lease that this node assumes it holds, if any.
     pub fn epoch(&self) -> Option<NodeEpoch> {
         match **self.0.belief.load() {
             Belief::None => None,
@@ -41,43 +41,43 @@ impl Lease {
         }
     }
 
-    /// What is left of it.
+    /// The lease's remaining time.
     pub fn remaining(&self) -> Duration {
         Duration::from_millis(self.0.belief.load().remaining_ms(boot_ms()))
     }
 }
 
-/// The machines, and what they come to.
+/// The lease machines and their published result.
 pub(crate) struct Leases {
     node: NodeId,
     incarnation: Incarnation,
     machines: Mutex<Machines>,
     belief: ArcSwap<Belief>,
-    /// Something changed that may bring a deadline forward.
+    /// Notified when a deadline may have moved earlier.
     wake: Notify,
 }
 
 struct Machines {
     holder: Holder,
     watcher: Watcher,
-    /// The tables that were looked at last.
+    /// The tables that the machines last processed.
     seen: Option<Seen>,
     leader: Option<NodeId>,
     counted: (u64, u64),
 }
 
-/// The rules in force, nodes and leases.
+/// The state machine version, the node records and the leases.
 type Seen = (u16, OrdMap<NodeId, NodeRecord>, OrdMap<NodeId, LeaseRecord>);
 
-/// What is to be put to the log now, and how long it is until the next look.
+/// The commands to propose now, and the time until the next poll.
 pub(crate) struct Due {
     commands: Vec<Command>,
     wait: Duration,
 }
 
-/// The longest time between two looks: a change of leader is found by them.
+/// The maximum poll interval. Polling also detects leader changes.
 const LOOK: Duration = Duration::from_millis(100);
-/// What may wait to be put into an entry; each node has a few at most.
+/// The capacity of the lease lane. Each node has only a few commands in flight.
 pub(crate) const LANE_MAX: usize = 256;
 
 fn boot_ms() -> u64 {
@@ -102,7 +102,7 @@ impl Leases {
         }
     }
 
-    /// This node applied an entry; its view is not published yet.
+    /// Called after an entry is applied and before its view is published.
     pub(crate) fn applied(&self, state: &State) {
         let mut machines = self.machines();
         let same = machines.seen.as_ref().is_some_and(|(version, nodes, leases)| {
@@ -122,7 +122,8 @@ impl Leases {
         self.wake.notify_one();
     }
 
-    /// What is due. The clock is read before anything is sent: that is the instant from which a renewal counts.
+    /// The commands that are due. The clock is read before anything is sent, because a renewal counts from that
+    /// instant.
     pub(crate) fn due(&self, leader: Option<NodeId>) -> Due {
         let mut machines = self.machines();
         let now_ms = boot_ms();
@@ -140,7 +141,7 @@ impl Leases {
         Due { commands, wait: wait.min(LOOK) }
     }
 
-    /// Ends this node's belief in its lease; what ends it for the others.
+    /// Gives up the lease locally, and returns the command that ends it for the peers.
     pub(crate) fn leave(&self) -> Option<Command> {
         let mut machines = self.machines();
         let goodbye = machines.holder.leave(self.node, self.incarnation);
@@ -157,7 +158,7 @@ impl Leases {
         self.wake.notify_one();
     }
 
-    /// What is left of another node's lease, as far as can be known here.
+    /// The remaining time of a node's lease, as estimated by this node.
     pub(crate) fn remaining_ms(&self, node: NodeId) -> Option<u64> {
         if node == self.node {
             return Some(self.belief.load().remaining_ms(boot_ms()));
@@ -176,14 +177,14 @@ impl Leases {
         machines.counted = (renewed, missed);
     }
 
-    /// A panic between two of their steps leaves the machines whole.
+    /// Ignores poisoning: a panic between two steps leaves the machines consistent.
     fn machines(&self) -> MutexGuard<'_, Machines> {
         self.machines.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Node {
-    /// Hands a command about leases to this node's gatherer, as the leader: ahead of everything else.
+    /// On the leader, submits a lease command to the batcher, ahead of all other proposals.
     pub(crate) async fn submit_lease(&self, proposal: Proposal) -> Result<(), NotLeader> {
         let (tell, told) = oneshot::channel();
         let nobody = NotLeader { leader: None };
@@ -195,11 +196,11 @@ impl Node {
         told.await.unwrap_or(Err(nobody))
     }
 
-    /// Sends a command about leases to the leader, once: what is late is not repeated but replaced by a new one.
+    /// Sends a lease command to the leader once. A late command is replaced by a new one, not retried.
     pub(crate) async fn send_lease(&self, command: Command) -> Result<(), NotLeader> {
         let nobody = NotLeader { leader: None };
         let leader = self.leader_hint().ok_or(nobody)?;
-        // Not in the window of outcomes, so that its number means nothing.
+        // Lease commands bypass the deduplication window, so `seq` is unused.
         let (node, incarnation) = (self.id(), self.shared.incarnation);
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
         let mut command = self.with_mark(command);
@@ -216,7 +217,7 @@ impl Node {
         read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(nobody))
     }
 
-    /// A renewal says how far the disk is, too. Only what is applied counts: it is never cut off.
+    /// Adds the durable log position to a renewal. Only applied entries count, because they are never truncated.
     fn with_mark(&self, command: Command) -> Command {
         let Command::Renew { node_epoch, attempt, lease_ms, .. } = command else { return command };
         let (term, durable) = self.log.durable();
@@ -229,7 +230,7 @@ impl Node {
         Command::Renew { node_epoch, attempt, lease_ms, mark }
     }
 
-    /// Tells the cluster that this process ends, so that nobody has to wait for its lease.
+    /// Releases the lease at shutdown, so that peers need not wait for it to expire.
     pub(crate) async fn take_leave(&self) {
         let Some(goodbye) = self.shared.leases.leave() else { return };
         let say = async {
@@ -238,7 +239,7 @@ impl Node {
             }
         };
         if tokio::time::timeout(GOODBYE_WAIT, say).await.is_err() {
-            tracing::info!("no quorum heard this node's goodbye: its lease runs out by itself");
+            tracing::info!("no quorum committed the lease release; the lease will expire");
         }
     }
 
@@ -247,7 +248,7 @@ impl Node {
         Lease(Arc::clone(&self.shared.leases))
     }
 
-    /// Figures of this node's lease.
+    /// Updates the lease gauges.
     #[expect(clippy::cast_precision_loss, reason = "gauges are floats; epochs stay far below 2^52")]
     pub(crate) fn gauge_lease(&self) {
         let remaining = self.lease().remaining();
@@ -263,10 +264,10 @@ impl Node {
     }
 }
 
-/// How long a node that stops waits for its goodbye to be heard.
+/// How long shutdown waits for the lease release to commit.
 const GOODBYE_WAIT: Duration = Duration::from_millis(700);
 
-/// Renews this node's lease and calls others' ended, until the node stops.
+/// Renews this node's lease and expires the peers' leases, until the node stops.
 pub(crate) async fn tend(node: Arc<Node>) {
     loop {
         let due = node.shared.leases.due(node.leader_hint());
@@ -280,7 +281,7 @@ pub(crate) async fn tend(node: Arc<Node>) {
     }
 }
 
-/// A node whose cluster was forced without it acts for nothing from then on, however long its end takes.
+/// Gives up the lease as soon as `force-quorum` is known to have excluded this node, however long its shutdown takes.
 pub(crate) async fn leave_when_superseded(node: Arc<Node>) {
     node.peers.superseded().await;
     let _goodbye = node.shared.leases.leave();
@@ -288,7 +289,7 @@ pub(crate) async fn leave_when_superseded(node: Arc<Node>) {
 
 async fn put(node: Arc<Node>, command: Command) {
     if let Command::ExpireLease { node: whose, epoch, .. } = &command {
-        tracing::warn!(node = %whose, %epoch, "a node has not renewed its lease: it is called down");
+        tracing::warn!(node = %whose, %epoch, "a node did not renew its lease; declaring it down");
     }
     let sent = node.send_lease(command.clone()).await;
     match (sent, command) {
@@ -298,7 +299,7 @@ async fn put(node: Arc<Node>, command: Command) {
     }
 }
 
-/// The gatherer's two ways in.
+/// The batcher's two input queues.
 pub(crate) struct Lanes {
     pub(crate) leases: mpsc::Receiver<Submission>,
     pub(crate) submissions: mpsc::Receiver<Submission>,

@@ -1,8 +1,8 @@
-//! Where the leader should stand: on the site with most voters, so that a commit needs no trip to another site, and the loss of
-//! a smaller site no election.
+//! Leader placement. The leader belongs at the site with most voters: a commit then needs no trip to another site, and
+//! losing a smaller site causes no election.
 //!
-//! Leadership goes there by itself once a leader elsewhere has led undisturbed for a while. An operator's `transfer-leader` to
-//! another site therefore holds for that long.
+//! A leader at another site transfers leadership there after `Timing::preferred_site_after` without interruption. A
+//! manual `transfer-leader` to another site therefore lasts only that long.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +12,14 @@ use tokio::time::Instant;
 use crate::membership::member::MemberAnswer;
 use crate::node::Node;
 
-/// A voter.
+/// A voter and its site.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Voter {
     id: NodeId,
     site: String,
 }
 
-/// The site with most voters; of several the first by name. None is preferred where all voters stand on one site, or each on a
-/// site of its own.
+/// The site with most voters; the first by name on a tie. `None` if all sites have equally many voters.
 fn home(voters: &[Voter]) -> Option<&str> {
     let mut sites: BTreeMap<&str, usize> = BTreeMap::new();
     for voter in voters {
@@ -31,7 +30,7 @@ fn home(voters: &[Voter]) -> Option<&str> {
     sites.into_iter().find(|(_, count)| differs && *count == most).map(|(site, _)| site)
 }
 
-/// Who may be asked to lead instead of `leader`: nobody if it is at home.
+/// The voters that should lead instead of `leader`. Empty if it is at the preferred site.
 fn better(voters: &[Voter], leader: NodeId) -> Vec<NodeId> {
     let Some(home) = home(voters) else { return Vec::new() };
     let at_home = |id: NodeId| voters.iter().any(|voter| voter.id == id && voter.site == home);
@@ -41,7 +40,7 @@ fn better(voters: &[Voter], leader: NodeId) -> Vec<NodeId> {
     voters.iter().map(|voter| voter.id).filter(|id| at_home(*id)).collect()
 }
 
-/// Since when this node leads undisturbed.
+/// The time since which this node has led without interruption.
 #[derive(Debug, Default)]
 pub(crate) struct Reign(Option<Instant>);
 
@@ -52,8 +51,8 @@ impl Reign {
 }
 
 impl Node {
-    /// While this node leads: hands leadership to the preferred site when it is time. One that can't take it is not asked again
-    /// before the same time has passed.
+    /// On the leader, transfers leadership to the preferred site when that is due. After a failure it waits the same
+    /// time again.
     pub(crate) async fn lead_from_home(&self, reign: &mut Reign) {
         if reign.0.get_or_insert_with(Instant::now).elapsed() < self.timing.home_after {
             return;
@@ -63,16 +62,16 @@ impl Node {
         if better.is_empty() {
             return;
         }
-        // One whose clock is off would give leadership up again.
+        // A node with a skewed clock would give up leadership again.
         let clocks_off = self.clocks_off(&self.measured().await);
         for to in better.into_iter().filter(|id| !clocks_off.contains_key(id)) {
             match self.hand_over(to).await {
                 Ok(MemberAnswer::Done) => {
-                    tracing::info!(node = %to, "leadership is handed to the site with most voters");
+                    tracing::info!(node = %to, "transferred leadership to the site with most voters");
                     return;
                 }
                 other => {
-                    tracing::info!(node = %to, ?other, "leadership was not handed to the site with most voters")
+                    tracing::info!(node = %to, ?other, "cannot transfer leadership to the site with most voters")
                 }
             }
         }

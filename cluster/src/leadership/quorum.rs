@@ -1,9 +1,9 @@
-//! Whether this node knows of a quorum right now: what it may answer at once instead of after a proposal's deadline.
+//! A non-blocking quorum check, so that a node can refuse a request at once instead of after the proposal's deadline.
 //!
-//! It is a hint, and gives no authority: a leader that lost its quorum still calls itself one for a while, so its role is
-//! not looked at, only when a quorum last answered it; a follower goes by the last append that it took. In a cluster of
-//! more than three voters a leader that lost its quorum but not this follower is believed until it steps down: then, as
-//! ever, the proposal's deadline says so.
+//! The result is a hint and grants no authority. A leader that lost its quorum keeps its role for a while, so the check
+//! uses the time of the last quorum acknowledgement, not the role. A follower uses the last append that it accepted.
+//! With more than three voters, a leader can lose its quorum and still reach this follower. The follower then reports a
+//! quorum until the leader steps down, and proposals fail at their deadline.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -15,18 +15,18 @@ use tokio::time::Instant;
 use crate::node::Node;
 use crate::raft::Types;
 
-/// An ordinary election ends within two election timeouts (the dead leader's lease, then a candidate's wait): requests
-/// that come meanwhile wait for it.
+/// An ordinary election ends within two election timeouts (the dead leader's lease, then a candidate's timeout).
+/// Requests that arrive meanwhile wait for it.
 const ELECTIONS: u32 = 3;
 
-/// Signs that may be missed before nobody is there for somebody who can't wait.
+/// Missed heartbeats after which work that cannot wait assumes that there is no quorum.
 const HEARTBEATS: u32 = 4;
 
-/// When this node last heard its leader, or its quorum before it transferred leadership.
+/// When this node last heard from its leader, or from its quorum before it transferred leadership.
 #[derive(Debug)]
 pub(crate) struct Heard {
     started: Instant,
-    /// Milliseconds since `started`, and one; 0: never.
+    /// Milliseconds since `started`, plus one; 0 means never.
     at_ms: AtomicU64,
 }
 
@@ -35,7 +35,7 @@ impl Heard {
         Heard { started: Instant::now(), at_ms: AtomicU64::new(0) }
     }
 
-    /// An append was answered: one with a higher vote comes from no leader of ours.
+    /// Records the response to an append. `HigherVote` means that the sender is not the current leader.
     pub(crate) fn answered(&self, response: &AppendEntriesResponse<Types>) {
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.note(Duration::ZERO);
@@ -60,7 +60,7 @@ impl Node {
         self.heard_within(self.timing.election_max * ELECTIONS)
     }
 
-    /// See `Cluster::hears_quorum`.
+    /// See `Cluster::has_recent_quorum`.
     pub(crate) fn hears_quorum(&self) -> bool {
         self.heard_within(self.timing.heartbeat * HEARTBEATS)
     }
@@ -81,12 +81,12 @@ impl Node {
     }
 }
 
-/// A cluster of this node alone needs nobody's answer.
+/// A single-voter cluster needs no acknowledgements.
 fn is_alone(metrics: &RaftMetrics<Types>) -> bool {
     metrics.current_leader == Some(metrics.id) && metrics.membership_config.voter_ids().eq([metrics.id])
 }
 
-/// As a leader: how long ago a quorum answered.
+/// On the leader, the time since a quorum last acknowledged.
 fn acknowledged(metrics: &RaftMetrics<Types>) -> Option<Duration> {
     use openraft::Instant as _;
     let last = metrics.last_quorum_acked?;

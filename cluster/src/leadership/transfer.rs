@@ -1,7 +1,7 @@
-//! A leader whose disk is not well, or whose clock is off, hands leadership to a voter that is well.
+//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter.
 //!
-//! It goes on leading when there is none such: a slow leader is better than none, and one that can't write keeps the
-//! cluster going as long as the others are a quorum.
+//! If there is none, it keeps leading: a slow leader is better than none, and a leader that cannot write still keeps
+//! the cluster running while the other voters form a quorum.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,15 +14,15 @@ use crate::leadership::clock::median_of_quorum;
 use crate::node::{Measured, Node};
 use crate::reports::status::{RaftRole, StorageState};
 
-/// How often the others' clocks are asked for.
+/// How often the leader queries the peers' clocks.
 const CLOCKS: Duration = Duration::from_secs(5);
-/// More than this from the median is too far: the leader's clock is what cluster time is drawn to.
+/// The leader's maximum skew from the median. Cluster time slews towards the leader's clock.
 const CLOCK_OFF_MS: u64 = 2_000;
 const LOOK: Duration = Duration::from_millis(200);
-/// How long a transfer is given before another is tried.
+/// The pause between transfer attempts.
 const AGAIN: Duration = Duration::from_secs(2);
 
-/// Looks until the node stops.
+/// Checks the leader's health until the node stops.
 pub(crate) async fn tend(node: Arc<Node>) {
     let mut clocks_asked = Instant::now();
     loop {
@@ -35,7 +35,7 @@ pub(crate) async fn tend(node: Arc<Node>) {
         let (kind, why) = if disk != StorageState::Ok {
             ("disk", format!("its disk is {}", disk.word()))
         } else if ask_clocks && let Some(off_ms) = node.clocks_off(&node.measured().await).get(&node.id()) {
-            ("clock", format!("its clock is {off_ms} ms off those of a quorum"))
+            ("clock", format!("its clock is {off_ms} ms from the quorum's median"))
         } else {
             if ask_clocks {
                 clocks_asked = Instant::now();
@@ -47,18 +47,18 @@ pub(crate) async fn tend(node: Arc<Node>) {
                 tracing::warn!(%to, why, "this node gives up leadership");
                 metrics::counter!("tandem_leader_handovers_total", "why" => kind).increment(1);
                 if let Err(refused) = node.hand_over(to).await {
-                    tracing::warn!(?refused, "leadership was not handed over");
+                    tracing::warn!(?refused, "the leadership transfer failed");
                 }
             }
-            None => tracing::warn!(why, "no other voter that is well can be reached"),
+            None => tracing::warn!(why, "no healthy voter is reachable to take over leadership"),
         }
         tokio::time::sleep(AGAIN).await;
     }
 }
 
 impl Node {
-    /// Whose clocks are too far from the median of a quorum's for one that stamps, and how far. Nobody's, where no quorum
-    /// agrees.
+    /// The nodes whose clocks are too far from the quorum's median to timestamp entries, with their skew. Empty if no
+    /// quorum of clocks agrees.
     pub(crate) fn clocks_off(&self, measured: &[(NodeId, Measured)]) -> BTreeMap<NodeId, u64> {
         let walls = self.walls(measured);
         let shown = walls.iter().map(|(_, wall_ms)| *wall_ms).collect();
@@ -67,14 +67,14 @@ impl Node {
         off.filter(|(_, off_ms)| *off_ms > CLOCK_OFF_MS).collect()
     }
 
-    /// The follower with a good disk that is farthest; one whose clock is off only where there is no other.
+    /// The most up-to-date follower with a healthy disk. One with a skewed clock is chosen only as a last resort.
     async fn successor(&self) -> Option<NodeId> {
         let voters: Vec<NodeId> = self.metrics().membership_config.voter_ids().map(NodeId).collect();
         let measured = self.measured().await;
         let clocks_off = self.clocks_off(&measured);
         let well = measured.iter().filter(|(id, _)| voters.contains(id)).filter_map(|(id, measured)| {
             let pong = &measured.pong;
-            // Disks that share a store slow down together. A vote takes longer there than Raft waits for it, so nobody would lead.
+            // Disks on shared storage slow down together. A vote would then outlast Raft's timeout, leaving no leader.
             let fit = pong.storage == StorageState::Ok && !pong.is_slowing && pong.raft == RaftRole::Follower;
             fit.then_some((!clocks_off.contains_key(id), pong.last_log, *id))
         });

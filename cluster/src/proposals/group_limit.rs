@@ -1,22 +1,22 @@
-//! Group commit: how many groups may be under way at once.
+//! Group commit: limits how many groups of proposals are in flight.
 //!
-//! A small group goes alone: what comes while it is under way gathers into the next one and shares its hand-overs
-//! between threads, its messages and its flush, which cost far more than what a proposal itself does. Large groups go
-//! beside each other, so that the disk and the network never wait for the processor.
+//! A small group runs exclusively. Proposals that arrive meanwhile join the next group and share its thread handoffs,
+//! messages and flush, which cost far more than a proposal itself. Large groups are pipelined, so that the disk and the
+//! network never wait for the CPU.
 
 use std::sync::Arc;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// See the module.
+/// Admits one small group, or up to [`GROUPS_MAX`] large ones.
 pub(crate) struct GroupLimit(Arc<Semaphore>);
 
-/// Lets the next group go when it is dropped.
+/// Dropping it admits the next group.
 pub(crate) type GroupPermit = OwnedSemaphorePermit;
 
-/// Large groups under way at once.
+/// The limit on large groups in flight.
 const GROUPS_MAX: u32 = 4;
-/// Proposals that make a group large.
+/// The number of proposals from which a group is large.
 pub(crate) const LARGE: usize = 32;
 
 impl GroupLimit {
@@ -24,12 +24,12 @@ impl GroupLimit {
         GroupLimit(Arc::new(Semaphore::new(GROUPS_MAX as usize)))
     }
 
-    /// For a small group: waits until nothing else is under way.
+    /// For a small group: waits until no other group is in flight.
     pub(crate) async fn alone(&self) -> Option<GroupPermit> {
         Arc::clone(&self.0).acquire_many_owned(GROUPS_MAX).await.ok()
     }
 
-    /// For a large group: waits until few enough are under way.
+    /// For a large group: waits for one free slot.
     pub(crate) async fn beside(&self) -> Option<GroupPermit> {
         Arc::clone(&self.0).acquire_owned().await.ok()
     }

@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 
 use crate::cluster::Committed;
 
-/// Numbers proposals and remembers who waits for them.
+/// Assigns sequence numbers to proposals and tracks their waiters.
 pub(crate) struct Pending {
     node: NodeId,
     incarnation: Incarnation,
@@ -37,8 +37,8 @@ impl Pending {
         Pending { node, incarnation, table: Mutex::default() }
     }
 
-    /// Numbers a proposal. Its outcome comes over the receiver. `None` while an old proposal still waits and so many
-    /// came after it that the window of outcomes might forget it.
+    /// Registers a proposal, and returns its sequence number and a receiver for its outcome. Returns `None` if the
+    /// oldest pending proposal is so far behind that the deduplication window could drop it.
     pub(crate) fn add(
         &self,
         principal: Principal,
@@ -58,7 +58,7 @@ impl Pending {
         Some((seq, told))
     }
 
-    /// The proposals of these numbers that still wait, ready to be sent.
+    /// Those of these proposals that are still pending, ready to send.
     pub(crate) fn proposals(&self, seqs: &[u64]) -> Vec<Proposal> {
         let table = self.table();
         let low_water = table.waiting.first_key_value().map_or(table.last_seq + 1, |(seq, _)| *seq);
@@ -74,12 +74,12 @@ impl Pending {
         seqs.iter().filter_map(proposal).collect()
     }
 
-    /// The request id of a number.
+    /// The request ID for a sequence number.
     pub(crate) fn origin(&self, seq: u64) -> Origin {
         Origin { node: self.node, incarnation: self.incarnation, seq, low_water: seq }
     }
 
-    /// This node applied it.
+    /// Completes a proposal that this node has applied.
     pub(crate) fn answer(&self, seq: u64, position: u64, outcome: Outcome) {
         let waiting = self.table().waiting.remove(&seq);
         if let Some(waiting) = waiting {
@@ -87,12 +87,12 @@ impl Pending {
         }
     }
 
-    /// Nobody waits for it any more.
+    /// Drops a proposal whose caller no longer waits.
     pub(crate) fn forget(&self, seq: u64) {
         self.table().waiting.remove(&seq);
     }
 
-    /// Which have no outcome yet.
+    /// The sequence numbers of all pending proposals.
     pub(crate) fn waiting(&self) -> Vec<u64> {
         self.table().waiting.keys().copied().collect()
     }

@@ -1,5 +1,5 @@
-//! From a caller to the leader and back: proposals are numbered, sent in groups, sent again after a change of leader,
-//! and answered by this node's own apply.
+//! Forwards proposals to the leader. They are numbered, sent in groups, resent after a leader change, and completed
+//! when this node applies them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,23 +17,23 @@ use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
-/// Proposals in one group.
+/// The maximum number of proposals in one group.
 const GROUP_MAX: usize = 512;
-/// How long proposals that nobody waits for linger.
+/// How long background proposals wait for others to share a group with.
 const LINGER: Duration = Duration::from_millis(30);
 /// How long a request waits for a state machine version to become active.
 const VERSION_WAIT: Duration = Duration::from_secs(4);
 const VERSION_POLL: Duration = Duration::from_millis(20);
-/// Longest command.
+/// The maximum encoded size of a command.
 const COMMAND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Where proposals enter.
+/// The entry point for proposals, with admission control.
 pub(crate) struct Proposer {
     places: Arc<Semaphore>,
     numbers: mpsc::UnboundedSender<Numbered>,
 }
 
-/// A proposal's number, and whether somebody waits for its outcome.
+/// A proposal's sequence number, and whether its latency matters to the caller.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Numbered {
     seq: u64,
@@ -43,7 +43,7 @@ pub(crate) struct Numbered {
 impl Proposer {
     /// The receiver goes to [`forward`].
     pub(crate) fn new(proposals_max: usize) -> (Proposer, mpsc::UnboundedReceiver<Numbered>) {
-        // Bounded by the places.
+        // The semaphore bounds this channel.
         let (numbers, receiver) = mpsc::unbounded_channel();
         (Proposer { places: Arc::new(Semaphore::new(proposals_max)), numbers }, receiver)
     }
@@ -53,7 +53,7 @@ impl Proposer {
     }
 }
 
-/// Gives a number up when its caller is gone.
+/// Removes the pending proposal when its caller is dropped.
 struct Forget<'a>(&'a Node, u64);
 
 impl Drop for Forget<'_> {
@@ -125,7 +125,7 @@ impl Node {
         Ok(())
     }
 
-    /// Hands proposals to this node's gatherer, as the leader.
+    /// On the leader, submits proposals to the batcher.
     pub(crate) async fn submit(&self, proposals: Vec<Proposal>) -> Result<(), NotLeader> {
         let (tell, told) = oneshot::channel();
         let nobody = NotLeader { leader: None };
@@ -134,7 +134,7 @@ impl Node {
     }
 }
 
-/// Sends numbered proposals to the leader until the node stops.
+/// Sends queued proposals to the leader until the node stops.
 pub(crate) async fn forward(node: Arc<Node>, mut numbers: mpsc::UnboundedReceiver<Numbered>) {
     let group_limit = GroupLimit::new();
     loop {
@@ -152,7 +152,7 @@ pub(crate) async fn forward(node: Arc<Node>, mut numbers: mpsc::UnboundedReceive
     }
 }
 
-/// The beginning of a group: what nobody waits for lingers until something comes for whose sake a group goes anyway.
+/// Starts a group. Background proposals linger until an awaited one arrives, the group is large, or [`LINGER`] passes.
 async fn company(numbers: &mut mpsc::UnboundedReceiver<Numbered>) -> Option<Vec<u64>> {
     let first = numbers.recv().await?;
     let mut group = vec![first.seq];
@@ -173,7 +173,7 @@ async fn company(numbers: &mut mpsc::UnboundedReceiver<Numbered>) -> Option<Vec<
     Some(group)
 }
 
-/// Waits until the group may go; it grows meanwhile.
+/// Waits for a group permit, and meanwhile adds proposals to the group.
 async fn depart(
     group_limit: &GroupLimit,
     group: &mut Vec<u64>,
@@ -189,7 +189,7 @@ async fn depart(
     group_limit.beside().await
 }
 
-/// Tries until the leader took the group or nobody waits for it any more.
+/// Retries until the leader accepts the group or none of its proposals is pending.
 async fn deliver(node: &Arc<Node>, group: &[u64]) {
     const PAUSE: Duration = Duration::from_millis(20);
     let mut told_leader = None;

@@ -1,4 +1,4 @@
-//! Which log entries there are and where: in memory, in a segment file, or both.
+//! The index of Raft log entries, each of which is in memory, in a segment file, or both.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -9,7 +9,7 @@ use tandem_state::Proposal;
 use super::{Entry, LogId, Vote};
 use crate::storage::segment::Location;
 
-/// The log as the Raft core sees it; disks follow.
+/// The log as the Raft core sees it. The disk may lag behind.
 #[derive(Debug, Default)]
 pub(crate) struct LogIndex {
     pub(crate) vote: Option<Vote>,
@@ -24,25 +24,26 @@ pub(crate) struct LogIndex {
 #[derive(Debug)]
 struct Slot {
     log_id: LogId,
-    /// Which append made it, as a truncated index is used again.
+    /// Identifies the append that wrote the entry, because an index is reused after truncation.
     ticket: u64,
     location: Option<Location>,
     entry: Option<Entry>,
 }
 
-/// Where an entry can be had.
+/// An entry, or its location on disk.
 #[derive(Debug, Clone)]
 pub(crate) enum Found {
     Memory(Entry),
     Disk(Location),
 }
 
-/// Bytes of entries kept in memory once they are on disk, for replication and apply. Who is further behind reads the disk.
+/// The cache size for entries that are already on disk, for replication and apply. A reader that lags further reads the
+/// disk.
 const KEPT_BYTES: u64 = 8 * 1024 * 1024;
 
 impl Slot {
-    /// What its entry takes in memory, roughly, once it could go: a proposal takes the room of the largest command there is,
-    /// and what that points to about as much as on disk.
+    /// The approximate memory that evicting the entry would free; 0 until it is on disk. Each proposal takes the size
+    /// of the largest command, and its heap data about as much as on disk.
     fn kept_bytes(&self) -> u64 {
         let (Some(entry), Some(location)) = (&self.entry, self.location) else { return 0 };
         let proposals = match &entry.payload {
@@ -68,7 +69,7 @@ impl LogIndex {
         self.slots.iter().rev().find(|slot| slot.location.is_some()).map(|slot| slot.log_id)
     }
 
-    /// Adds an entry after the last. False when it leaves a hole.
+    /// Appends an entry. Returns false if that leaves a gap.
     pub(crate) fn push(
         &mut self,
         log_id: LogId,
@@ -81,7 +82,7 @@ impl LogIndex {
         fits
     }
 
-    /// An entry is on disk now.
+    /// Records that an entry is on disk.
     pub(crate) fn located(&mut self, index: u64, ticket: u64, location: Location) {
         if let Some(slot) = self.slot_mut(index).filter(|slot| slot.ticket == ticket) {
             slot.location = Some(location);
@@ -108,7 +109,7 @@ impl LogIndex {
         }
     }
 
-    /// Forgets entries after `last` (all for `None`).
+    /// Drops entries after `last`, or all for `None`.
     pub(crate) fn truncate_after(&mut self, last: Option<LogId>) {
         while self.slots.back().is_some_and(|slot| last.is_none_or(|last| slot.log_id.index > last.index)) {
             let gone = self.slots.pop_back();
@@ -117,7 +118,7 @@ impl LogIndex {
         self.kept_from = self.kept_from.min(self.last_log_id().map_or(0, |id| id.index + 1));
     }
 
-    /// Forgets entries up to `log_id`.
+    /// Drops entries up to `log_id`.
     pub(crate) fn purge(&mut self, log_id: LogId) {
         while self.slots.front().is_some_and(|slot| slot.log_id.index <= log_id.index) {
             let gone = self.slots.pop_front();
@@ -126,17 +127,16 @@ impl LogIndex {
         self.purged = self.purged.max(Some(log_id));
     }
 
-    /// The file in which the oldest entry stands, once it is on disk.
+    /// The segment file that holds the oldest entry, once that is on disk.
     pub(crate) fn oldest_segment(&self) -> Option<u64> {
         self.slots.front().and_then(|slot| slot.location).map(|location| location.segment)
     }
 
-    /// No entries at all.
     pub(crate) fn is_empty(&self) -> bool {
         self.slots.is_empty()
     }
 
-    /// The entries of `range` that there are, without a hole, from the first.
+    /// The available entries of `range`, up to the first gap.
     pub(crate) fn find(&self, range: Range<u64>) -> Vec<(LogId, Found)> {
         let Some(first) = self.first_index() else { return Vec::new() };
         let from = range.start.saturating_sub(first);
@@ -169,7 +169,7 @@ mod tests {
         LogId::new(openraft::vote::RaftLeaderId::new(1, 1), index)
     }
 
-    /// What an idle cluster writes several times a second: one renewal, less than a hundred bytes on disk.
+    /// One lease renewal, which an idle cluster writes several times a second. It takes under 100 bytes on disk.
     fn renewal(index: u64) -> Entry {
         let (node, incarnation) = (NodeId(1), Incarnation(1));
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
@@ -180,7 +180,7 @@ mod tests {
         Entry { log_id: log_id(index), payload: EntryPayload::Normal(batch.into()) }
     }
 
-    /// A log of so many renewals, all of them on disk.
+    /// A log of `count` renewals, all on disk.
     fn renewed(count: u64) -> LogIndex {
         let mut index = LogIndex::default();
         for at in 1..=count {

@@ -21,7 +21,7 @@ use crate::storage::segment::{Location, Reader, SegmentError, Segments};
 use crate::storage::thread;
 use crate::version::read_stored;
 
-/// The Raft log and vote. Clones are handles of the same.
+/// The Raft log and vote. Clones share the same log.
 #[derive(Clone)]
 pub(crate) struct Log {
     index: Arc<Mutex<LogIndex>>,
@@ -35,8 +35,8 @@ pub(crate) struct Log {
 const READ_BYTES_MAX: u64 = 4 * 1024 * 1024;
 
 impl Log {
-    /// Opens the log of the node in `data`, or makes it for one that never ran: an empty one in the place of what it had
-    /// acknowledged would let it begin anew.
+    /// Opens the log in the data directory, or creates it if the node has never run. A node that has run must not get
+    /// an empty log: it would forget entries and votes that it had acknowledged.
     pub(crate) fn of_node(
         disk: &Arc<dyn Disk>,
         health: &Arc<Health>,
@@ -51,7 +51,7 @@ impl Log {
         Log::open(disk, health, &directory, segment_bytes)
     }
 
-    /// Opens or makes the log in `directory` and starts its thread.
+    /// Opens or creates the log in `directory` and starts its I/O thread.
     pub(crate) fn open(
         disk: &Arc<dyn Disk>,
         health: &Arc<Health>,
@@ -69,7 +69,7 @@ impl Log {
                 scan(&mut index, record, number, location, &mut oldest_hole)
                     .map_err(|what| SegmentError::rot(directory, location.offset, what))
             })?;
-        // A round notes how far the log is committed while entries up to there still wait for the next one.
+        // The stored commit index can be ahead of the entries, which may have been waiting for the next sync.
         index.committed = index.committed.min(index.last_log_id());
         let head = Head {
             vote: index.vote.map(Into::into),
@@ -85,26 +85,26 @@ impl Log {
         Ok(Log { index, tickets: Arc::default(), asks, reader, flushing_vote: Default::default() })
     }
 
-    /// True while a vote is on its way to the disk.
+    /// True while a vote is being flushed.
     pub(crate) fn flushing_vote(&self) -> tokio::sync::watch::Receiver<bool> {
         self.flushing_vote.subscribe()
     }
 
-    /// Term of the vote and last log position, as they are now; when just opened, as they are on disk.
+    /// The vote's term and the last log index. Right after opening, these are the values on disk.
     pub(crate) fn end(&self) -> (u64, u64) {
         let index = self.index();
         let term = index.vote.map_or(0, |vote| vote.leader_id.term);
         (term, index.last_log_id().map_or(0, |last| last.index))
     }
 
-    /// The last entry before its first: up to there it has none. 0 when it has all.
+    /// The index just before the first retained entry; 0 if nothing was purged.
     pub(crate) fn begins_after(&self) -> u64 {
         let index = self.index();
         let purged = index.purged.map_or(0, |purged| purged.index);
         index.first_index().map_or(purged, |first| first.saturating_sub(1))
     }
 
-    /// Term and position of the last entry that is on disk; what an entry's term is, the vote is at least.
+    /// The term and index of the last entry on disk. The vote's term is at least that term.
     pub(crate) fn durable(&self) -> (u64, u64) {
         self.index().durable().map_or((0, 0), |last| (last.leader_id.term, last.index))
     }
@@ -131,7 +131,7 @@ impl Log {
         let payload = self.reader.read(location).map_err(io::Error::other)?;
         match read_stored(&payload) {
             Ok(LogRecord::Entry(found)) if LogId::from(found.id) == log_id => Ok(found.into()),
-            _ => Err(io::Error::other(format!("log entry {log_id} is not where it was written"))),
+            _ => Err(io::Error::other(format!("log entry {log_id} is missing from its indexed location"))),
         }
     }
 }
@@ -152,7 +152,7 @@ fn scan(
             }
         }
         LogRecord::Vote(vote) => index.vote = Some(vote.into()),
-        // Entries of files before the purge, which were not removed in time, may begin anywhere.
+        // Purged segment files that were not deleted in time may start at any index.
         LogRecord::Entry(entry) => {
             let log_id = LogId::from(entry.id);
             if !index.push(log_id, number, Some(location), None) {
@@ -165,7 +165,7 @@ fn scan(
     }
     match hole {
         Some(at) if index.first_index().is_some_and(|first| first < *at) => {
-            Err(format!("the log has a hole before entry {at}"))
+            Err(format!("the log has a gap before entry {at}"))
         }
         _ => Ok(()),
     }
@@ -243,7 +243,7 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
-        // The log's thread writes it down beside the next entries, or when it is idle: nobody is woken for it.
+        // The I/O thread writes it with the next entries or when idle, so nothing is woken for it.
         self.index().committed = committed;
         Ok(())
     }
@@ -319,7 +319,7 @@ mod tests {
         append(&mut log, 0..=9).await.unwrap();
         faults.fail_syncs(2);
         append(&mut log, 10..=14).await.unwrap();
-        // The vote was in a file that goes now.
+        // This purge deletes the file that held the vote.
         log.purge(entry(11).log_id).await.unwrap();
         append(&mut log, 15..=15).await.unwrap();
         faults.cut_power(0).unwrap();
@@ -336,7 +336,7 @@ mod tests {
         let faults = Faults::default();
         let mut log = open(&faults, dir.path());
         append(&mut log, 0..=3).await.unwrap();
-        // By the leader's word, while the entries up to there wait for the next sync.
+        // The leader reports this commit index while the entries up to it still await the next sync.
         log.save_committed(Some(entry(6).log_id)).await.unwrap();
         log.save_vote(&Vote::new(1, 1)).await.unwrap();
         faults.cut_power(0).unwrap();

@@ -1,4 +1,5 @@
-//! The log's own thread: it merges what comes while an earlier sync is under way, and acknowledges after the sync.
+//! The Raft log's I/O thread. It batches the requests that arrive during a sync, and acknowledges them after the next
+//! one.
 
 use std::io;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -16,7 +17,7 @@ use crate::storage::health::{Health, Part};
 use crate::storage::segment::{Location, SegmentError, Segments};
 use crate::storage::thread::Worker;
 
-/// What the log's files hold. A `Head` begins each file, so that older files can go.
+/// A record in the log's segment files. Each file starts with a `Head`, so that older files can be deleted.
 #[derive(Debug, Record)]
 pub(crate) enum LogRecord {
     #[n(1)]
@@ -33,7 +34,7 @@ pub(crate) enum LogRecord {
     Committed(#[n(1)] Option<LogIdRecord>),
 }
 
-/// What later files would need of earlier ones.
+/// The metadata that a file carries over from earlier files.
 #[derive(Debug, Clone, Default, Record)]
 pub(crate) struct Head {
     #[n(1)]
@@ -44,7 +45,7 @@ pub(crate) struct Head {
     pub(crate) purged: Option<LogIdRecord>,
 }
 
-/// What the thread is asked.
+/// A request to the I/O thread.
 pub(crate) enum Ask {
     Append { first_ticket: u64, entries: Vec<Entry>, done: IOFlushed<Types> },
     Vote(Vote, oneshot::Sender<io::Result<()>>),
@@ -90,15 +91,15 @@ impl Round {
     }
 }
 
-/// Asks merged into one sync at most.
+/// The maximum number of requests per sync.
 const MERGE_MAX: usize = 1024;
-/// After so long without work a durable mark is left.
+/// After this idle time, the thread writes a durable mark.
 const IDLE: Duration = Duration::from_millis(100);
 
 impl Worker for LogIo {
     const NAME: &'static str = "raft-log";
 
-    /// Serves until told to stop, or until the log store is dropped.
+    /// Runs until it receives `Stop` or the log store is dropped.
     fn run(mut self) {
         let mut failed: Option<String> = None;
         loop {
@@ -126,7 +127,7 @@ impl Worker for LogIo {
         }
     }
 
-    /// Each round's bytes are written a while before they are synced, so that a power cut may come between.
+    /// Each round writes its bytes some time before it syncs them, so that a simulated power cut can fall in between.
     #[cfg(feature = "faults")]
     async fn simulate(mut self) {
         const LOOK: Duration = Duration::from_millis(1);
@@ -158,7 +159,7 @@ impl Worker for LogIo {
 }
 
 impl LogIo {
-    /// Puts what is asked into the file's bytes.
+    /// Appends the requests' records to the write buffer.
     fn begin(&mut self, asks: Vec<Ask>, failed: &mut Option<String>) -> Round {
         let mut round = Round::new();
         if failed.is_none() {
@@ -174,7 +175,7 @@ impl LogIo {
         round
     }
 
-    /// Syncs them, and tells who asked.
+    /// Syncs the round and acknowledges its requests.
     fn end(&mut self, mut round: Round, failed: &mut Option<String>) -> Option<oneshot::Sender<()>> {
         if failed.is_none() {
             let needs_sync = !round.done.is_empty();
@@ -190,7 +191,7 @@ impl LogIo {
             }
         }
         if let Some(why) = failed.as_deref() {
-            tracing::error!(why, "the raft log can't be written");
+            tracing::error!(why, "cannot write the raft log");
         }
         for done in round.done {
             done.tell(failed.as_deref());
@@ -230,7 +231,7 @@ impl LogIo {
         }
     }
 
-    /// How far the log is committed rides along with the next sync, or is noted when nothing else comes.
+    /// Appends the commit index if it changed. It is written with the next sync, or when the thread is idle.
     fn put_committed(&mut self) -> Result<(), SegmentError> {
         let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
         let committed = index.committed.map(Into::into);
@@ -242,7 +243,7 @@ impl LogIo {
         Ok(())
     }
 
-    /// What can't be written now is written with the next round.
+    /// I/O errors are ignored here, because the next round retries the write.
     fn idle(&mut self) -> Result<(), SegmentError> {
         self.put_committed()?;
         let segments = &mut self.segments;
@@ -254,7 +255,7 @@ impl LogIo {
         self.segments.append(&encode(record))
     }
 
-    /// Between two rounds: a record's file is known when it is taken.
+    /// Rolls over only between rounds, so that a record's segment is known when it is appended.
     fn roll_when_full(&mut self) -> Result<(), SegmentError> {
         if !self.segments.full() {
             return Ok(());
@@ -264,7 +265,7 @@ impl LogIo {
         self.put(&LogRecord::Head(self.head.clone())).map(drop)
     }
 
-    /// Nothing of a round is acknowledged before this.
+    /// No request of a round is acknowledged before this returns.
     fn flush(&mut self) -> Result<(), SegmentError> {
         let (segments, health) = (&mut self.segments, &self.health);
         health.persist(Part::Log, || {
@@ -275,7 +276,8 @@ impl LogIo {
         })
     }
 
-    /// Records that went to a new file stand there now; and that file needs a head before older ones may go.
+    /// Updates the locations of records that were rewritten to a new file. That file needs a `Head` before older files
+    /// can be deleted.
     fn follow_moves(&mut self, round: &mut Round) -> Result<(), SegmentError> {
         loop {
             let moves = self.segments.take_moved();
@@ -299,9 +301,9 @@ impl LogIo {
         let oldest = if index.is_empty() { Some(self.segments.next()) } else { index.oldest_segment() };
         drop(index);
         match oldest.filter(|_| round.purged) {
-            // What can't be removed now is removed with the next purge, or never missed.
+            // A file that cannot be deleted now is harmless, and the next purge tries again.
             Some(segment) => self.segments.remove_below(segment).or_else(|error| {
-                tracing::warn!(%error, "an old file of the log stays for now");
+                tracing::warn!(%error, "cannot delete a purged log segment");
                 Ok(())
             }),
             None => Ok(()),

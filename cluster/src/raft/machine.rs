@@ -21,7 +21,7 @@ use crate::storage::fetch::Fetch;
 use crate::storage::health::{Health, Part};
 use crate::version;
 
-/// The state machine; only openraft has it.
+/// The state machine, owned by openraft.
 pub(crate) struct Machine {
     state: State,
     applied: Option<LogId>,
@@ -74,7 +74,7 @@ impl Machine {
         let applied = self.state.apply(position, batch);
         self.archive.append(&applied.archive).map_err(io::Error::other)?;
         self.check_archive(&applied.archive).map_err(io::Error::other)?;
-        // Kept before it is published: who waits for the position finds it.
+        // Retain the state before publishing, so that a task waiting for this position finds it.
         if batch.proposals.iter().any(|proposal| proposal.command == Command::Tick) {
             self.shared.keep_for_hash(position, &self.state);
         }
@@ -86,13 +86,14 @@ impl Machine {
         Ok(())
     }
 
-    /// A release that is older than the rules in force has to stop: its rules would make another state of the entry.
+    /// A release that does not support the active state machine version must stop, because applying the entry would
+    /// make its state diverge.
     fn check_rules(&self) -> Result<(), Refusal> {
         let (in_force, newest) = (self.state.apply_version, version::newest());
         if in_force <= newest { Ok(()) } else { Err(Refusal::TooOld { in_force, newest }) }
     }
 
-    /// What was written is what the state says it is: a replica in doubt stops.
+    /// Checks that the archive's count and hash chain match the state. A replica that differs stops.
     fn check_archive(&self, made: &[Archived]) -> Result<(), ArchiveError> {
         for stream in STREAMS {
             let (ours, wanted) = (self.archive.head(stream), self.state.streams.get(&stream).copied());
@@ -101,7 +102,7 @@ impl Machine {
             let behind = ours.count < wanted.unwrap_or_default().count;
             if made.iter().any(|made| made.record.stream == stream) && (differs || behind) {
                 return Err(ArchiveError::Storage(format!(
-                    "{stream:?} differ from what the state says of them"
+                    "the archive stream {stream:?} does not match the state"
                 )));
             }
         }
@@ -155,7 +156,7 @@ impl RaftStateMachine<Types> for Machine {
             match entry.payload {
                 EntryPayload::Blank => self.publish(),
                 EntryPayload::Normal(batch) => {
-                    // First, as an older release may not even read what the rules allow.
+                    // Check first, because an older release may not even be able to decode the entry.
                     self.check_rules().map_err(io::Error::other)?;
                     let batch = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
                     self.apply_batch(entry.log_id.index, batch)?;
@@ -196,7 +197,7 @@ impl RaftStateMachine<Types> for Machine {
     }
 }
 
-/// Builds a snapshot of the state as it was, while apply goes on.
+/// Builds a snapshot from a copy of the state while apply continues.
 pub(crate) struct Builder {
     state: State,
     meta: SnapshotMeta,
@@ -209,7 +210,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
     type SnapshotData = SnapshotFile;
 
     async fn build_snapshot(&mut self) -> Result<Snapshot, io::Error> {
-        // The log is purged up to a snapshot: by then the archive's records of those entries must be durable.
+        // The log is purged up to the snapshot, so the archive records of those entries must be durable first.
         self.archive.sync().await.map_err(io::Error::other)?;
         let (state, meta, files) = (self.state.clone(), self.meta.clone(), self.files.clone());
         let health = Arc::clone(&self.health);
@@ -225,7 +226,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
     }
 }
 
-/// Without this entry the state would be another one than elsewhere: the node stops, and says why.
+/// Skipping the entry would make the state diverge, so the node stops with this error.
 fn unreadable(log_id: &LogId, error: &Unreadable) -> io::Error {
     io::Error::other(format!("log entry {} can't be applied: {error}", log_id.index))
 }

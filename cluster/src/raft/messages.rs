@@ -1,4 +1,4 @@
-//! What the nodes' openrafts say to each other, as records.
+//! The wire format of openraft's messages, as records.
 
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
@@ -206,7 +206,7 @@ impl From<Transferred> for TransferLeaderResponse<Types> {
     }
 }
 
-/// What an answer to a snapshot says.
+/// A snapshot response carries only a vote.
 impl From<SnapshotResponse<Types>> for VoteRecord {
     fn from(response: SnapshotResponse<Types>) -> Self {
         response.vote.into()

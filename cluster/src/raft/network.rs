@@ -24,10 +24,10 @@ use crate::rpc::client::Peers;
 use crate::rpc::peer::PeerError;
 use crate::version::read_message;
 
-/// Makes a client for each target.
+/// Creates a client for each target.
 pub(crate) struct Network {
     pub(crate) peers: Arc<Peers>,
-    /// Longest piece of a snapshot.
+    /// The maximum chunk size of a snapshot transfer.
     pub(crate) part_bytes: usize,
     /// The timeout of appends and votes, which are answered after a flush. openraft's own timeouts are a heartbeat and an
     /// election timeout; with those, nothing would count as written behind a long link or on a slow disk.
@@ -42,7 +42,7 @@ pub(crate) struct NetworkClient {
     target: NodeId,
 }
 
-/// A piece of a snapshot; an empty one asks how far the receiver is.
+/// A snapshot chunk. An empty one asks for the receiver's offset.
 #[derive(Debug, Record)]
 pub(crate) struct SnapshotPart {
     #[n(1)]
@@ -57,19 +57,19 @@ pub(crate) struct SnapshotPart {
     pub(crate) bytes: Bytes,
 }
 
-/// What the receiver of a part says.
+/// The response to a snapshot chunk.
 #[derive(Debug, Record)]
 pub(crate) enum PartAnswer {
-    /// It has everything before this.
+    /// The receiver has all bytes before this offset.
     #[n(1)]
     From(#[n(1)] u64),
-    /// It had all of it, and Raft says this.
+    /// The snapshot is complete; this is Raft's response.
     #[n(2)]
     Installed(#[n(1)] VoteRecord),
 }
 
 const PART_TIMEOUT: Duration = Duration::from_secs(10);
-/// Installing may have to fetch archive records first.
+/// Installing a snapshot may have to fetch archive records first.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
 
 impl RaftNetworkFactory<Types> for Network {
@@ -100,7 +100,7 @@ impl NetworkClient {
     }
 }
 
-/// Unreachable nodes are left alone for a while; a slow one is asked again at once.
+/// Maps the error so that openraft backs off from an unreachable node, and retries a slow one at once.
 fn failed(error: PeerError) -> RPCError<Types> {
     match error {
         PeerError::Timeout | PeerError::Overloaded => RPCError::Network(NetworkError::new(&error)),
@@ -165,12 +165,12 @@ impl RaftNetworkV2<Types> for NetworkClient {
     }
 }
 
-/// Broken connections that a transfer outlives, one after the other without progress.
+/// Consecutive failures without progress that a snapshot transfer tolerates.
 const BREAKS_MAX: u32 = 20;
 const BREAK_PAUSE: Duration = Duration::from_millis(250);
 
 impl NetworkClient {
-    /// Sends from where the receiver is to the end, over as many connections as it takes.
+    /// Sends the snapshot from the receiver's offset, and resumes after broken connections.
     async fn send_snapshot(
         &self,
         vote: Vote,
@@ -204,7 +204,7 @@ impl NetworkClient {
                 }
             }
             if breaks > BREAKS_MAX {
-                let why = std::io::Error::other("the node takes no more of the snapshot");
+                let why = std::io::Error::other("the snapshot transfer makes no progress");
                 return Err(NetworkError::new(&why).into());
             }
         }

@@ -1,7 +1,7 @@
-//! openraft's types as records: how they are written is up to this project, not to the next release of openraft.
+//! openraft's types as records, so that the stored format does not change with openraft releases.
 //!
-//! A log entry travels and is stored as the bytes that its leader made of it ([`LogBatch`]). So the same bytes stand on
-//! every disk, nobody encodes them twice, and a node that does not know something in them can't store a part of it.
+//! A log entry is sent and stored as the bytes that its leader encoded ([`LogBatch`]). Every disk therefore holds the
+//! same bytes, an entry is encoded only once, and a node cannot drop fields that it does not know.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -16,7 +16,7 @@ use tandem_state::Batch;
 use super::{Entry, LogId, SnapshotMeta, StoredMembership, Vote};
 use crate::version;
 
-/// What a log entry holds. Cloning shares it.
+/// A log entry's payload. Clones share it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LogBatch {
     bytes: Bytes,
@@ -24,13 +24,13 @@ pub(crate) struct LogBatch {
 }
 
 impl LogBatch {
-    /// What these bytes say; if a later release wrote them, that is found when they are to be applied.
+    /// Decodes the bytes. If a later release wrote them, the error surfaces when the entry is applied.
     pub(crate) fn of_bytes(bytes: Bytes) -> LogBatch {
         let read = version::read_stored(&bytes).map(Arc::new);
         LogBatch { bytes, read }
     }
 
-    /// The batch. One that can't be read must stop the node: without it the state would be another one than elsewhere.
+    /// The decoded batch. An error must stop the node, because skipping the entry would make the state diverge.
     pub(crate) fn batch(&self) -> Result<&Arc<Batch>, Unreadable> {
         self.read.as_ref().map_err(Clone::clone)
     }
@@ -106,7 +106,7 @@ struct MembershipRecord {
 pub(crate) struct SnapshotMetaRecord {
     #[n(1)]
     last: Option<LogIdRecord>,
-    /// The entry that made the membership.
+    /// The entry that set the membership.
     #[n(2)]
     member_since: Option<LogIdRecord>,
     #[n(3)]
@@ -171,7 +171,7 @@ impl From<MembershipRecord> for Membership<u64, BasicNode> {
     fn from(MembershipRecord { voters, addresses }: MembershipRecord) -> Self {
         let nodes: BTreeMap<u64, BasicNode> =
             addresses.into_iter().map(|(id, address)| (id, BasicNode::new(address))).collect();
-        // Only what openraft takes was ever written; the default has no voters and elects nobody.
+        // Only memberships that openraft accepted were ever written. The default has no voters, so it elects no leader.
         Membership::new(voters, nodes).unwrap_or_default()
     }
 }

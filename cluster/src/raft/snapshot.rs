@@ -1,7 +1,7 @@
 //! Snapshots as plain files: `TANDEMP1 | sha256 of the rest | meta length u32 | meta | state`.
 //!
-//! They are written and sent piece by piece: a large state is never in memory a second time as bytes, but for a moment on
-//! a node that reads one.
+//! Snapshots are written and sent in chunks. The encoded state is in memory as a whole only briefly, on a node that
+//! reads one.
 
 mod parts;
 mod writing;
@@ -27,14 +27,14 @@ use writing::Writing;
 const MAGIC: &[u8; 8] = b"TANDEMP1";
 const HEADER: usize = 8 + 32;
 
-/// Where snapshots are kept.
+/// The snapshot directory.
 #[derive(Debug, Clone)]
 pub(crate) struct SnapshotFiles {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
 }
 
-/// A snapshot's file, open for reading: it can be read to its end after it was removed.
+/// An open snapshot file. It stays readable after it is unlinked.
 #[derive(Debug, Clone)]
 pub(crate) struct SnapshotFile {
     path: PathBuf,
@@ -50,7 +50,7 @@ impl SnapshotFile {
         Ok(SnapshotFile { path: path.to_owned(), file: Arc::new(file), bytes })
     }
 
-    /// Up to `size` bytes from `offset` on.
+    /// Reads up to `size` bytes at `offset`.
     pub(crate) fn read_at(&self, offset: u64, size: usize) -> std::io::Result<Vec<u8>> {
         let left = usize::try_from(self.bytes.saturating_sub(offset)).unwrap_or(usize::MAX);
         let mut bytes = vec![0; size.min(left)];
@@ -58,7 +58,7 @@ impl SnapshotFile {
         Ok(bytes)
     }
 
-    /// Its meta and its state, checked.
+    /// Verifies the checksum and decodes the metadata and the state.
     pub(crate) fn read(&self) -> Result<(SnapshotMeta, State), SegmentError> {
         let whole = usize::try_from(self.bytes).unwrap_or(usize::MAX);
         let bytes = self.read_at(0, whole).map_err(|e| SegmentError::io(&self.path, e))?;
@@ -71,7 +71,7 @@ impl SnapshotFile {
         Ok((meta, state?))
     }
 
-    /// Whether its checksum is right.
+    /// Whether the checksum matches.
     pub(crate) fn is_sound(&self) -> std::io::Result<bool> {
         let head = self.read_at(0, HEADER)?;
         let (mut hash, mut at) = (Sha256::new(), HEADER as u64);
@@ -83,7 +83,7 @@ impl SnapshotFile {
         Ok(head.get(8..) == Some(hash.finalize().as_slice()))
     }
 
-    /// Its meta.
+    /// Reads only the metadata.
     fn meta(&self) -> Result<SnapshotMeta, SegmentError> {
         const LONG: usize = 64 * 1024;
         let head = self.read_at(0, LONG).map_err(|e| SegmentError::io(&self.path, e))?;
@@ -96,14 +96,14 @@ impl SnapshotFiles {
     pub(crate) fn open(disk: &Arc<dyn Disk>, directory: &Path) -> Result<SnapshotFiles, SegmentError> {
         let io = |e| SegmentError::io(directory, e);
         disk.make_directory(directory).map_err(io)?;
-        // What a process before this one did not finish.
+        // Delete temporary files that a previous process left.
         for name in disk.names(directory).map_err(io)?.iter().filter(|name| !name.ends_with(".snap")) {
             disk.remove(&directory.join(name)).map_err(io)?;
         }
         Ok(SnapshotFiles { disk: Arc::clone(disk), directory: directory.to_owned() })
     }
 
-    /// Stores a snapshot durably and removes older ones. A newer one stays and wins.
+    /// Stores a snapshot durably and deletes older ones. If a newer one exists, it stays and takes precedence.
     pub(crate) fn store(&self, meta: &SnapshotMeta, state: &State) -> Result<Snapshot, SegmentError> {
         let encoded = encode(&SnapshotMetaRecord::from(meta));
         self.put(meta, |writing| {
@@ -113,7 +113,7 @@ impl SnapshotFiles {
         })
     }
 
-    /// Keeps one that came from elsewhere and was [read](SnapshotFile::read).
+    /// Stores a snapshot that was received from a peer and verified by [`SnapshotFile::read`].
     pub(crate) fn keep(&self, meta: &SnapshotMeta, from: &SnapshotFile) -> Result<Snapshot, SegmentError> {
         self.put(meta, |writing| {
             let mut at = HEADER as u64;
@@ -157,7 +157,7 @@ impl SnapshotFiles {
         Ok(Some(Snapshot { meta: file.meta()?, snapshot: file }))
     }
 
-    /// Whether the newest one holds what the log has not: everything up to entry `last`.
+    /// Checks that the newest snapshot covers the entries up to `last`, which the log no longer has.
     pub(crate) fn check_covers(&self, last: u64) -> Result<(), SegmentError> {
         if self.list()?.last().copied().unwrap_or_default() >= last {
             return Ok(());
@@ -166,7 +166,7 @@ impl SnapshotFiles {
         Err(SegmentError::Missing { path: self.directory.clone(), what })
     }
 
-    /// A file for one that is being received.
+    /// Creates the file for a snapshot that is being received.
     pub(crate) fn incoming(
         &self,
     ) -> Result<(PathBuf, Box<dyn crate::storage::disk::DiskFile>), SegmentError> {
@@ -193,17 +193,17 @@ fn position(meta: &SnapshotMeta) -> u64 {
 }
 
 fn parse_meta(bytes: &[u8]) -> Result<(SnapshotMeta, usize), &'static str> {
-    let rest = bytes.strip_prefix(MAGIC).and_then(|rest| rest.get(32..)).ok_or("this is no snapshot")?;
+    let rest = bytes.strip_prefix(MAGIC).and_then(|rest| rest.get(32..)).ok_or("not a snapshot file")?;
     let (length, rest) = rest.split_first_chunk::<4>().ok_or("the snapshot is incomplete")?;
     let length =
-        usize::try_from(u32::from_le_bytes(*length)).map_err(|_| "the snapshot's length is impossible")?;
+        usize::try_from(u32::from_le_bytes(*length)).map_err(|_| "invalid snapshot metadata length")?;
     let meta = rest.get(..length).ok_or("the snapshot is incomplete")?;
-    let meta = read_stored::<SnapshotMetaRecord>(meta).map_err(|_| "the snapshot's head makes no sense")?;
+    let meta = read_stored::<SnapshotMetaRecord>(meta).map_err(|_| "malformed snapshot metadata")?;
     Ok((meta.into(), HEADER + 4 + length))
 }
 
 fn split(bytes: &[u8]) -> Result<(SnapshotMeta, &[u8]), &'static str> {
-    let checksum = bytes.get(8..HEADER).ok_or("this is no snapshot")?;
+    let checksum = bytes.get(8..HEADER).ok_or("not a snapshot file")?;
     let body = bytes.get(HEADER..).ok_or("the snapshot is incomplete")?;
     if Sha256::digest(body).as_slice() != checksum {
         return Err("the snapshot's checksum does not match");

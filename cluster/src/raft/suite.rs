@@ -1,4 +1,4 @@
-//! openraft's own tests of a log store and state machine, over ours.
+//! Runs openraft's conformance suite against this crate's log store and state machine.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The calling side: for each peer and lane a queue and a task that keeps the connection.
+//! The RPC client: for each peer and lane, a queue and a task that maintains the connection.
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -20,22 +20,22 @@ use crate::rpc::net;
 use crate::rpc::peer::PeerError;
 use crate::security::secrets::Secrets;
 
-/// All peers that this node talks to, and where they are.
+/// This node's peers: their addresses and outgoing lanes.
 pub(crate) struct Peers {
     caller: Arc<Caller>,
     addresses: Arc<Addresses>,
     lanes: Mutex<HashMap<(NodeId, Lane), mpsc::Sender<Outgoing>>>,
-    /// The highest generation of this cluster that was heard of.
+    /// The highest cluster generation seen so far.
     newer: Arc<watch::Sender<u64>>,
     stop: watch::Receiver<bool>,
 }
 
-/// With what this node calls others.
+/// The identity and credentials with which this node connects to peers.
 pub(crate) struct Caller {
     pub(crate) introduction: Client,
     pub(crate) secrets: Arc<Secrets>,
     pub(crate) newest_seen: Arc<NewestSeen>,
-    /// Why this node must end, once another one says so.
+    /// Set to the reason when a peer rejects this node permanently.
     pub(crate) condemned: watch::Sender<Option<String>>,
 }
 
@@ -58,16 +58,16 @@ struct Outgoing {
     reply: Option<oneshot::Sender<Result<Bytes, PeerError>>>,
 }
 
-/// Messages that may wait for one peer and lane.
+/// The queue limit for each peer and lane.
 const QUEUE_MAX: usize = 4096;
-/// Requests without a response on one connection.
+/// The limit on outstanding requests per connection.
 const OPEN_MAX: usize = 16_384;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// After a failed connect, messages are refused for so long without another try.
+/// After a failed connect, messages fail for this long without another attempt.
 const COOL_DOWN: Duration = Duration::from_millis(100);
-/// How soon a node whose connection ended is tried again.
+/// The reconnect delay right after a watch connection closed.
 const WATCH_AGAIN: Duration = Duration::from_millis(5);
-/// A peer that owes responses and sends nothing for so long is given up.
+/// A connection with outstanding requests is closed after this long without any frame.
 const SILENCE: Duration = Duration::from_secs(3);
 
 impl Peers {
@@ -81,17 +81,17 @@ impl Peers {
         }
     }
 
-    /// How this node introduces itself.
+    /// The identity that this node presents in handshakes.
     pub(crate) fn introduction(&self) -> &Client {
         &self.caller.introduction
     }
 
-    /// Learns of a generation of this cluster.
+    /// Records a cluster generation that a peer reported.
     pub(crate) fn heard_of(&self, generation: u64) {
         hear(&self.newer, generation);
     }
 
-    /// Returns once a higher generation than this node's was heard of.
+    /// Resolves once a generation higher than this node's has been seen.
     pub(crate) async fn superseded(&self) -> u64 {
         let mut newer = self.newer.subscribe();
         let own = self.caller.introduction.generation;
@@ -102,7 +102,7 @@ impl Peers {
         }
     }
 
-    /// Learns where a peer is.
+    /// Sets a peer's address.
     pub(crate) fn set_address(&self, node: NodeId, address: &str) {
         let mut addresses = self.addresses.0.lock().unwrap_or_else(PoisonError::into_inner);
         if addresses.get(&node).is_none_or(|known| known != address) {
@@ -111,13 +111,13 @@ impl Peers {
         }
     }
 
-    /// Learns where a peer may be, if nothing better is known.
+    /// Sets a peer's address unless one is known.
     pub(crate) fn hint_address(&self, node: NodeId, address: &str) {
         let mut addresses = self.addresses.0.lock().unwrap_or_else(PoisonError::into_inner);
         addresses.entry(node).or_insert_with(|| address.to_owned());
     }
 
-    /// Whether a peer is at this address. One that is known by a name alone is at none.
+    /// Whether any peer has this IP address. Addresses given as host names never match.
     pub(crate) fn are_at(&self, host: IpAddr) -> bool {
         let addresses = self.addresses.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut known = addresses.values().filter_map(|address| address.parse::<SocketAddr>().ok());
@@ -141,7 +141,7 @@ impl Peers {
         }
     }
 
-    /// As the leader of a term: a peer has the log on its disk up to there.
+    /// On the leader of `term`, records that a peer has the log on disk up to `position`.
     pub(crate) fn acknowledged(&self, node: NodeId, term: u64, position: u64) {
         self.caller.newest_seen.acknowledged(node, term, position);
     }
@@ -151,13 +151,13 @@ impl Peers {
         self.send(node, Outgoing { method, payload, reply: None })
     }
 
-    /// Waits until the node's process is gone: a connection to it ended, and the next is refused. One that is silent, or
-    /// that this node can't reach, is not gone.
+    /// Waits until the node's process is gone: a connection to it closed, and the next was refused. A silent or
+    /// unreachable node does not count as gone.
     pub(crate) async fn until_gone(&self, node: NodeId) {
         let mut ended = None::<Instant>;
         loop {
             match self.watch(node).await {
-                // It was taken, maybe by a listener that is just dying, and ended.
+                // The connection was accepted, possibly by a dying process, and then closed.
                 Ok(()) => ended = Some(Instant::now()),
                 Err(error) if error.kind() == io::ErrorKind::ConnectionRefused && ended.is_some() => return,
                 Err(_) => {}
@@ -167,15 +167,15 @@ impl Peers {
         }
     }
 
-    /// Knocks at an address where a node of another time of this cluster was. Who is there learns who calls; what it says of
-    /// this node does not count.
+    /// Attempts a handshake with the address of a node from an earlier generation. The node there learns this node's
+    /// identity. Its refusal does not stop this node.
     pub(crate) async fn knock(&self, node: NodeId, address: &str) -> Result<(), HandshakeError> {
         let knocked = self.caller.meet(address, Lane::Watch, node);
         let late = || HandshakeError::from(io::Error::from(io::ErrorKind::TimedOut));
         tokio::time::timeout(CONNECT_TIMEOUT, knocked).await.unwrap_or_else(|_| Err(late())).map(drop)
     }
 
-    /// Connects to a node and waits for the connection's end.
+    /// Connects to a node and waits until the connection closes.
     async fn watch(&self, node: NodeId) -> io::Result<()> {
         let address = self.addresses.get(node).ok_or(io::ErrorKind::AddrNotAvailable)?;
         let made = tokio::time::timeout(CONNECT_TIMEOUT, self.caller.dial(&address, Lane::Watch, node)).await;
@@ -229,7 +229,7 @@ impl Peers {
     }
 }
 
-/// Keeps one connection: made when there is something to send, made again after it broke.
+/// Maintains one connection: opens it on demand and reopens it after a failure.
 struct LaneTask {
     node: NodeId,
     lane: Lane,
@@ -237,9 +237,9 @@ struct LaneTask {
     addresses: Arc<Addresses>,
     newer: Arc<watch::Sender<u64>>,
     queue: mpsc::Receiver<Outgoing>,
-    /// When and why the last try failed.
+    /// The time and reason of the last failed attempt.
     refused: Option<(Instant, String)>,
-    /// What was logged last, so that it isn't repeated for hours.
+    /// The last logged error, to avoid repeating it for hours.
     said: String,
 }
 
@@ -256,7 +256,7 @@ impl LaneTask {
                 }
                 Err(why) => {
                     if why != self.said {
-                        // One of its lanes speaks for all.
+                        // Warn for only one of the peer's lanes.
                         match self.lane {
                             Lane::Raft => {
                                 tracing::warn!(node = %self.node, %why, "no connection to the node")
@@ -293,13 +293,13 @@ impl LaneTask {
                 }
                 Err(format!("{address}: {error}"))
             }
-            Err(_) => Err(format!("{address}: no answer in time")),
+            Err(_) => Err(format!("{address}: connection timed out")),
         };
         self.refused = result.as_ref().err().map(|why| (Instant::now(), why.clone()));
         result
     }
 
-    /// Sends and receives until the connection ends. Returns why it did.
+    /// Sends and receives until the connection closes, and returns the reason.
     async fn talk(&mut self, link: Box<dyn Link>, first: Outgoing) -> String {
         let (mut reading, mut writing) = tokio::io::split(link);
         let open: Open = Arc::default();
@@ -321,7 +321,7 @@ impl LaneTask {
 }
 
 impl Caller {
-    /// [`Caller::meet`]; should the other side know better who this node is, this process is at its end.
+    /// Like [`Connector::connect`], and stops this node if the peer rejects it as a stale copy or as removed.
     async fn dial(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
         let met = self.meet(address, lane, node).await;
         if let Err(HandshakeError::Refused(why)) = &met
@@ -330,14 +330,14 @@ impl Caller {
             if matches!(why, Refused::Removed(_))
                 && let Err(error) = self.secrets.keep_removed()
             {
-                tracing::error!(%error, "that this node was removed could not be written down");
+                tracing::error!(%error, "cannot record on disk that this node was removed");
             }
             self.condemned.send_replace(Some(why.to_string()));
         }
         met
     }
 
-    /// Connects, proves who is there on both sides, and introduces this node.
+    /// Connects, authenticates both sides with TLS, and performs the handshake.
     async fn meet(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
         #[cfg(any(test, feature = "faults"))]
         super::faults::passable(node).await;
@@ -427,7 +427,7 @@ async fn receive(
     Ok(())
 }
 
-/// A refusal as the server wrote it.
+/// Parses the error text that the server sent.
 fn failure(payload: &[u8]) -> PeerError {
     match payload {
         b"no handler" => PeerError::NoHandler,
@@ -435,7 +435,7 @@ fn failure(payload: &[u8]) -> PeerError {
     }
 }
 
-/// Returns when responses are owed and nothing was heard for too long.
+/// Resolves when requests are outstanding and no frame has arrived for [`SILENCE_TIMEOUT`].
 async fn silence(open: &Open, heard: &Mutex<Instant>) {
     let mut idle_since = Instant::now();
     loop {

@@ -1,9 +1,9 @@
-//! Connections between nodes that do what networks do wrong, switched while they run: cut in one or both directions,
-//! slow, lossy, narrow. Test builds only.
+//! Fault injection for connections between nodes, switchable at run time: partitions in one or both directions,
+//! latency, packet loss and bandwidth limits. Test builds only.
 //!
-//! It stands between TCP and TLS. What is cut stands still, as packets that are lost do: nobody is told, and a new
-//! connection gets no answer. A lost packet costs what TCP takes to send it again. One process is one node, so there is
-//! one switch in it.
+//! The layer sits between TCP and TLS. A partition stalls traffic as dropped packets do: neither side gets an error,
+//! and new connections hang. A lost packet costs TCP's retransmission time. Each process is one node, so the fault
+//! table is global.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
@@ -20,18 +20,18 @@ use tokio::time::{Instant, Sleep};
 
 use super::Link;
 
-/// What is wrong with the link to and from one other node.
+/// The faults on the link to one peer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LinkFault {
-    /// Nothing that it sends arrives.
+    /// Blocks traffic from the peer.
     pub cut_in: bool,
-    /// Nothing arrives there.
+    /// Blocks traffic to the peer.
     pub cut_out: bool,
-    /// What it sends comes later by so much.
+    /// Latency added to traffic from the peer.
     pub delay: Duration,
-    /// So many of a hundred pieces that it sends are lost once.
+    /// The percentage of chunks from the peer that are lost once and retransmitted.
     pub loss_percent: u8,
-    /// It comes at so many kilobits a second; 0: as fast as it can.
+    /// The inbound bandwidth in kbit/s; 0 means unlimited.
     pub rate_kbit: u32,
 }
 
@@ -41,12 +41,12 @@ fn faults() -> MutexGuard<'static, BTreeMap<NodeId, LinkFault>> {
     FAULTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Changes what is wrong with the link to and from a node.
+/// Changes the faults on the link to a node.
 pub fn set_link_fault(node: NodeId, change: impl FnOnce(&mut LinkFault)) {
     change(faults().entry(node).or_default());
 }
 
-/// Nothing is wrong any more.
+/// Clears all link faults.
 pub fn heal_links() {
     faults().clear();
 }
@@ -55,21 +55,21 @@ fn fault(node: NodeId) -> LinkFault {
     faults().get(&node).copied().unwrap_or_default()
 }
 
-/// How soon a link that is cut is looked at again.
+/// The poll interval of a partitioned link.
 const LOOK: Duration = Duration::from_millis(10);
-/// What TCP waits at least before it sends a lost segment again.
+/// TCP's minimum retransmission timeout.
 const RESEND: Duration = Duration::from_millis(200);
-/// Pieces on their way on one connection.
+/// The limit on chunks in flight per connection.
 const WAITING_MAX: usize = 64;
 
-/// Waits as long as nothing gets to a node and back: a connection needs both directions.
+/// Waits until neither direction to the node is blocked, because connecting needs both.
 pub(super) async fn passable(node: NodeId) {
     while fault(node).cut_in || fault(node).cut_out {
         tokio::time::sleep(LOOK).await;
     }
 }
 
-/// Whose connection it is, once that is known.
+/// The peer of a connection, once it is known.
 #[derive(Clone, Default)]
 pub(super) struct Whose(Arc<AtomicU64>);
 
@@ -84,7 +84,7 @@ impl Whose {
         self.0.store(node.0, Ordering::Relaxed);
     }
 
-    /// It is of one of the nodes with which something is wrong.
+    /// Sets the peer to the first node with a faulty link that matches the predicate.
     pub(super) fn is_one_of(&self, is: impl Fn(NodeId) -> bool) {
         if let Some(node) = faults().keys().copied().find(|node| is(*node)) {
             self.is(node);
@@ -96,13 +96,13 @@ impl Whose {
     }
 }
 
-/// What arrived and is not handed on yet.
+/// Received bytes that are not yet delivered.
 struct Piece {
     due: Instant,
     bytes: Vec<u8>,
 }
 
-/// A connection that may go wrong so. On a simulated machine the network does it.
+/// Wraps a connection for fault injection. On a simulated host, the simulated network injects the faults instead.
 pub(super) fn over(stream: Box<dyn Link>, whose: Whose) -> Box<dyn Link> {
     #[cfg(feature = "faults")]
     if crate::storage::thread::is_simulated() {
@@ -111,7 +111,7 @@ pub(super) fn over(stream: Box<dyn Link>, whose: Whose) -> Box<dyn Link> {
     Box::new(Line::over(stream, whose))
 }
 
-/// A connection over such a link.
+/// A connection with injected faults.
 struct Line {
     stream: Box<dyn Link>,
     whose: Whose,
@@ -135,7 +135,7 @@ impl Line {
         Poll::Pending
     }
 
-    /// Takes in what has arrived.
+    /// Reads the available bytes into the delay queue.
     fn take_in(&mut self, fault: LinkFault, context: &mut Context<'_>) -> io::Result<()> {
         while !self.ended && self.waiting.len() < WAITING_MAX {
             let mut room = [0; 16 * 1024];
@@ -165,11 +165,11 @@ impl Line {
     }
 }
 
-/// When a piece comes that was sent now: after the one before it, for TCP keeps the order.
+/// The delivery time of a chunk sent now. It is never before the previous chunk, because TCP preserves order.
 fn due(fault: LinkFault, bytes: usize, number: u64, now: Instant, before: Option<Instant>) -> Instant {
     let bits = u64::try_from(bytes).unwrap_or(u64::MAX).saturating_mul(8);
     let wire = Duration::from_millis(bits.checked_div(u64::from(fault.rate_kbit)).unwrap_or(0));
-    // The same pieces are lost in each run.
+    // Deterministic, so that each run loses the same chunks.
     let drawn = number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
     let lost = drawn % 100 < u64::from(fault.loss_percent);
     let resent = if lost { RESEND } else { Duration::ZERO };
@@ -185,7 +185,7 @@ impl AsyncRead for Line {
         let line = self.get_mut();
         let fault = line.whose.fault();
         if fault == LinkFault::default() && line.waiting.is_empty() && !line.ended {
-            // A link that goes wrong while nothing comes is seen with what comes next.
+            // A fault set while the link is idle takes effect with the next data.
             return Pin::new(&mut line.stream).poll_read(context, buffer);
         }
         if fault.cut_in {
@@ -221,7 +221,7 @@ impl AsyncWrite for Line {
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let line = self.get_mut();
         if line.whose.fault().cut_out {
-            // The word of the end would be lost too; whoever shuts down waits for no answer.
+            // The FIN would be dropped too, and shutdown waits for no reply.
             return Poll::Ready(Ok(()));
         }
         ready!(Pin::new(&mut line.stream).poll_shutdown(context))?;
@@ -263,7 +263,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_is_cut_stands_still_until_it_is_healed() {
-        // A node that no other test has: the switch is one for the process.
+        // A node ID that no other test uses, because the fault table is global.
         let node = NodeId(0xfa17);
         let (mut line, mut far) = pair(node).await;
         far.write_all(b"ab").await.unwrap();

@@ -1,10 +1,10 @@
-//! The first messages of a connection, inside TLS: which cluster, node, incarnation and protocol, and what for.
+//! The handshake inside TLS. It exchanges the cluster, node, incarnation, protocol version and purpose.
 //!
-//! Client: opening and hello. Server: welcome. For a lane that is all, as TLS has proved who is there: the certificate
-//! must name the node that the hello names, and that node must not have been removed. A joining node has no certificate
-//! yet: it trusts the server by the pin in its token, proves that it knows the token's secret (HMAC-SHA256 over the
-//! hello and the welcome's nonce), and is given its certificate, the CA and the cluster keys. Every mismatch is told on
-//! both sides.
+//! The client sends `Opening` and `Hello`, and the server answers with `Welcome`. That completes a lane's handshake,
+//! because TLS has authenticated the peer: the certificate must name the node in the hello, and that node must not have
+//! been removed. A joining node has no certificate yet. It trusts the server through the CA pin in its token,
+//! authenticates with the token's secret (HMAC-SHA256 over the hello and the welcome's nonce), and receives its
+//! certificate, the CA and the cluster keys. Both sides report every mismatch.
 
 use std::io;
 
@@ -18,16 +18,16 @@ use super::{Lane, Link};
 use crate::membership::identity::Fork;
 use crate::security::tls::{Authority, Presented};
 
-/// This release's protocol; each release speaks its own and the one before.
+/// This release's protocol version. Each release supports its own and the previous one.
 pub(crate) const VERSION: u16 = 2;
-/// The first one was never released, and not spoken over TLS.
+/// Version 1 was never released and did not use TLS.
 const VERSION_OLDEST: u16 = 2;
 const MAGIC: [u8; 4] = *b"TNDM";
 
 /// A key or secret.
 pub(crate) type Key = [u8; 32];
 
-/// The very first message, of the same form in all versions.
+/// The first message. Its format is the same in all versions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct Opening {
     #[n(1)]
@@ -42,15 +42,15 @@ impl Opening {
     const OURS: Opening = Opening { magic: MAGIC, oldest: VERSION_OLDEST, newest: VERSION };
 }
 
-/// How a process began: what it found on its disk, and which of its node's processes it is.
+/// Identifies one process of a node, and the state of its disk at startup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
 pub(crate) struct Start {
     #[n(1)]
     pub(crate) incarnation: Incarnation,
-    /// A number that it drew.
+    /// A random ID.
     #[n(2)]
     pub(crate) process: u64,
-    /// Raft's term of its vote.
+    /// The term of its Raft vote.
     #[n(3)]
     pub(crate) term: u64,
     /// Its last log position.
@@ -58,7 +58,7 @@ pub(crate) struct Start {
     pub(crate) position: u64,
 }
 
-/// Who calls, and what for.
+/// The client's identity and purpose.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Hello {
     #[n(1)]
@@ -69,19 +69,19 @@ pub(crate) struct Hello {
     pub(crate) node: NodeId,
     #[n(4)]
     pub(crate) start: Start,
-    /// Where the client's own port is.
+    /// The address of the client's own cluster port.
     #[n(5)]
     pub(crate) address: String,
     #[n(6)]
     pub(crate) purpose: Purpose,
     #[n(7)]
     pub(crate) fork: Fork,
-    /// What a joining node will be called.
+    /// The name that a joining node will have.
     #[n(8)]
     pub(crate) name: String,
 }
 
-/// What the client wants.
+/// The purpose of a connection.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) enum Purpose {
     /// A lane to this node.
@@ -92,7 +92,7 @@ pub(crate) enum Purpose {
         #[n(2)]
         target: NodeId,
     },
-    /// To become a member, by an invitation; with the request for its certificate (PKCS #10, DER).
+    /// Joins with an invitation and a certificate signing request (PKCS #10, DER).
     #[n(2)]
     Join {
         #[n(1)]
@@ -133,15 +133,15 @@ enum Verdict {
     Refused(#[n(1)] Refused),
 }
 
-/// What a joining node is given. No `Debug`: there are secrets in it.
+/// The credentials and membership that a joining node receives. No `Debug`, because it holds secrets.
 #[derive(Clone, PartialEq, Eq, Record)]
 pub(crate) struct Grant {
-    /// For the key of its request.
+    /// The certificate for the key in the signing request.
     #[n(1)]
     pub(crate) certificate: Vec<u8>,
     #[n(2)]
     pub(crate) until_s: u64,
-    /// With the key, for a full node.
+    /// The CA. It includes the private key only for a full node.
     #[n(3)]
     pub(crate) authority: Authority,
     #[n(4)]
@@ -157,11 +157,11 @@ pub(crate) struct Grant {
     pub(crate) fork: Fork,
 }
 
-/// Why a node does not talk to another; worded for both sides.
+/// Why a node refuses a connection. Both sides show the same text.
 #[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
 pub(crate) enum Refused {
     #[error(
-        "the releases are too far apart: the caller speaks protocol {} to {}, the called node {} to {}",
+        "incompatible releases: the client supports protocol versions {} to {}, the server {} to {}",
         calling.0, calling.1, called.0, called.1
     )]
     #[n(1)]
@@ -171,7 +171,7 @@ pub(crate) enum Refused {
         #[n(2)]
         called: (u16, u16),
     },
-    #[error("the caller belongs to cluster {calling}, the called node to cluster {called}")]
+    #[error("the client belongs to cluster {calling}, the server to cluster {called}")]
     #[n(2)]
     Cluster {
         #[n(1)]
@@ -179,7 +179,7 @@ pub(crate) enum Refused {
         #[n(2)]
         called: ClusterId,
     },
-    #[error("the caller is of generation {calling} of the cluster, the called node of generation {called}")]
+    #[error("the client is in cluster generation {calling}, the server in generation {called}")]
     #[n(3)]
     Generation {
         #[n(1)]
@@ -196,8 +196,8 @@ pub(crate) enum Refused {
         called: NodeId,
     },
     #[error(
-        "node {node} has been seen in incarnation {seen} and now shows {shown}: another process runs under its name, or its \
-         data directory is an older copy; a restored node joins as a new one, in an empty directory"
+        "node {node} had incarnation {seen} and now reports {shown}: another process runs under its ID, or its \
+         data directory is an older copy; join it as a new node, in an empty directory"
     )]
     #[n(5)]
     Incarnation {
@@ -209,8 +209,8 @@ pub(crate) enum Refused {
         seen: Incarnation,
     },
     #[error(
-        "node {node} shows vote {} and log position {}, and was seen with vote {} and position {}: its data directory is an \
-         older copy, or has lost what was written to it; such a node joins as a new one, in an empty directory", shown.0, shown.1, seen.0, seen.1
+        "node {node} reports term {} and log position {}, but had term {} and position {}: its data directory is an \
+         older copy, or has lost writes; join it as a new node, in an empty directory", shown.0, shown.1, seen.0, seen.1
     )]
     #[n(6)]
     Behind {
@@ -221,32 +221,32 @@ pub(crate) enum Refused {
         #[n(3)]
         seen: (u64, u64),
     },
-    #[error("node {0} was removed from the cluster for good: it joins as a new one, in an empty directory")]
+    #[error("node {0} was removed from the cluster: join it as a new node, in an empty directory")]
     #[n(7)]
     Removed(#[n(1)] NodeId),
-    #[error("the caller's certificate is not that of node {0}")]
+    #[error("the client's certificate does not belong to node {0}")]
     #[n(8)]
     Certificate(#[n(1)] NodeId),
     #[error(
-        "the token is not known at the node that made it: it was restarted since; `cluster invite` makes another"
+        "the token is unknown to the node that issued it, which has restarted since; run `cluster invite` again"
     )]
     #[n(9)]
     InvitationUnknown,
-    #[error("the token was used already: each is for one node; `cluster invite` makes another")]
+    #[error("the token was used already: each admits one node; run `cluster invite` again")]
     #[n(10)]
     InvitationUsed,
-    #[error("the token has expired; `cluster invite` makes another")]
+    #[error("the token has expired; run `cluster invite` again")]
     #[n(11)]
     InvitationExpired,
-    #[error("the token's secret is wrong: copy the whole of it")]
+    #[error("the token's secret is wrong: copy the whole token")]
     #[n(12)]
     Secret,
-    #[error("no certificate could be issued: {0}")]
+    #[error("cannot issue a certificate: {0}")]
     #[n(13)]
     NoCertificate(#[n(1)] String),
     #[error(
-        "both are of generation {generation} of the cluster, but of two survivors that were forced apart (the caller of fork \
-         {calling}, the called node of fork {called}): one of the two clusters must go, see deploy/runbooks/quorum-lost.md"
+        "two survivors were forced apart in cluster generation {generation} (the client is in fork \
+         {calling}, the server in fork {called}): discard one of the two clusters, see deploy/runbooks/quorum-lost.md"
     )]
     #[n(14)]
     Fork {
@@ -257,7 +257,7 @@ pub(crate) enum Refused {
         #[n(3)]
         called: Fork,
     },
-    #[error("a node named {name} is a member already: `cluster remove {name}` first, if it is lost")]
+    #[error("a node named {name} is already a member: run `cluster remove {name}` first, if it is lost")]
     #[n(15)]
     Name {
         #[n(1)]
@@ -266,7 +266,7 @@ pub(crate) enum Refused {
 }
 
 impl Refused {
-    /// Whether the called or calling node `me` must end by it: it is not what it was, and will never be again.
+    /// Whether the refusal is permanent for node `me`, which must then stop: it is a stale copy or was removed.
     pub(crate) fn ends(&self, me: NodeId) -> bool {
         match self {
             Refused::Incarnation { node, .. } | Refused::Behind { node, .. } | Refused::Removed(node) => {
@@ -299,16 +299,16 @@ pub(crate) enum HandshakeError {
     Refusing(Refused),
 }
 
-/// What the server side asks of its node.
+/// The admission checks that the server's handshake delegates to its node.
 pub(crate) trait Gate: Send + Sync {
-    /// This node.
+    /// This node's cluster, ID and process.
     fn me(&self) -> (ClusterId, NodeId, Start);
-    /// Its cluster's fork.
+    /// The cluster's fork ID.
     fn fork(&self) -> Fork;
-    /// Looks at a hello; that of a lane has the certificate that goes with it. For a joining node: the secret that it
-    /// must prove.
+    /// Checks a hello. For a lane, the certificate has already been matched to it. For a join, returns the secret that
+    /// the client must authenticate with.
     fn admit(&self, hello: &Hello) -> Result<Option<Key>, Refused>;
-    /// A joining node has proved the secret.
+    /// Issues the credentials of a joining node that has authenticated.
     fn grant(&self, hello: &Hello) -> Result<Grant, Refused>;
 }
 
@@ -331,7 +331,7 @@ pub(crate) struct Client {
     pub(crate) name: String,
 }
 
-/// What a server that accepts says.
+/// The server's identity and nonce from an accepting `Welcome`.
 struct Called {
     node: NodeId,
     start: Start,
@@ -353,7 +353,7 @@ impl Client {
         }
     }
 
-    /// Opens a lane to a node. Returns how the process there began.
+    /// Opens a lane to a node, and returns the [`ProcessStart`] of its process.
     pub(crate) async fn open(
         &self,
         link: &mut dyn Link,
@@ -364,7 +364,7 @@ impl Client {
         if called.node != target {
             return Err(HandshakeError::Refusing(Refused::Node { wanted: target, called: called.node }));
         }
-        // An older release does not look itself.
+        // An older release does not check the fork itself.
         if called.fork != self.fork {
             let (generation, calling, called) = (self.generation, self.fork, called.fork);
             return Err(HandshakeError::Refusing(Refused::Fork { generation, calling, called }));
@@ -372,7 +372,7 @@ impl Client {
         Ok(called.start)
     }
 
-    /// Joins by an invitation.
+    /// Joins the cluster with an invitation.
     pub(crate) async fn join(
         &self,
         link: &mut dyn Link,
@@ -400,13 +400,13 @@ impl Client {
     }
 }
 
-/// The server's side. Returns who is there; a node that joined has no more to say.
+/// The server's side of the handshake. Returns the client's hello. After a join, the connection is not used further.
 pub(crate) async fn receive(
     link: &mut dyn Link,
     presented: &Presented,
     gate: &dyn Gate,
 ) -> Result<Hello, HandshakeError> {
-    // Both are read before anything is refused: what is left unread when a connection closes takes the answer with it.
+    // Read both before refusing: closing a socket with unread data resets it, and the response would be lost.
     let (opening, hello_bytes) = (read_plain(link).await?, read_bytes(link).await?);
     let version = match overlap(opening)? {
         Ok(version) => version,
@@ -430,10 +430,10 @@ pub(crate) async fn receive(
     Ok(hello)
 }
 
-/// The version that both speak.
+/// The highest protocol version that both sides support.
 fn overlap(opening: Opening) -> io::Result<Result<u16, Refused>> {
     if opening.magic != MAGIC {
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "this is not a node's handshake"));
+        return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid cluster handshake"));
     }
     let overlaps = opening.oldest <= VERSION && opening.newest >= VERSION_OLDEST;
     let (calling, called) = ((opening.oldest, opening.newest), (VERSION_OLDEST, VERSION));
@@ -461,20 +461,20 @@ async fn refuse<T>(link: &mut dyn Link, say: &impl Record, why: Refused) -> Resu
     Err(HandshakeError::Refusing(why))
 }
 
-/// 32 random bytes of the system.
+/// 32 random bytes from the operating system.
 pub(crate) fn random() -> io::Result<[u8; 32]> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|e| io::Error::other(e.to_string()))?;
     Ok(bytes)
 }
 
-/// A random number of the system.
+/// A random number from the operating system.
 pub(crate) fn random_number() -> io::Result<u64> {
     let bytes = random()?;
     Ok(bytes.first_chunk().map_or(0, |first| u64::from_le_bytes(*first)))
 }
 
-/// HMAC-SHA256 of a label of its own under the cluster key.
+/// Derives a key: the HMAC-SHA256 of a label and `purpose` under the cluster key.
 pub(crate) fn derived_key(key: &Key, purpose: &str) -> [u8; 32] {
     let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
     mac.update(b"tandem derived key\0");

@@ -1,4 +1,4 @@
-//! Connections between nodes: TCP, or what stands for it under simulation.
+//! Connections between nodes: TCP, or the simulated network.
 
 use std::future::Future;
 use std::io;
@@ -22,7 +22,8 @@ pub(crate) async fn connect(address: &str) -> io::Result<Box<dyn Link>> {
     Ok(Box::new(stream))
 }
 
-/// A peer that lost its power says nothing: its connections end a little later than it could have come back.
+/// Sets `TCP_NODELAY` and keepalive. A peer that loses power sends no FIN, so keepalive closes its connections,
+/// slightly later than it could have rebooted.
 fn prepare(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     set_socket_keepalive(stream, true)?;
@@ -31,7 +32,8 @@ fn prepare(stream: &TcpStream) -> io::Result<()> {
     Ok(set_tcp_keepcnt(stream, 3)?)
 }
 
-/// Opens a port. A process before this one may be just ending: it has left its directory and not its ports yet.
+/// Binds a port, and retries while it is in use. A previous process that is exiting may have released the data
+/// directory but not yet its ports.
 pub async fn bound<T, F: Future<Output = io::Result<T>>>(open: impl Fn() -> F) -> io::Result<T> {
     let deadline = Instant::now() + FORMER_WAIT;
     loop {
@@ -44,10 +46,10 @@ pub async fn bound<T, F: Future<Output = io::Result<T>>>(open: impl Fn() -> F) -
     }
 }
 
-/// How long a process that is just ending is waited for.
+/// How long to wait for a previous process to exit.
 pub(crate) const FORMER_WAIT: Duration = Duration::from_secs(5);
 
-/// Where others connect to.
+/// The listener of the cluster port.
 pub(crate) enum Listener {
     Tcp(TcpListener),
     #[cfg(feature = "faults")]
@@ -71,12 +73,12 @@ impl Listener {
         }
     }
 
-    /// The next connection, and whose it is.
+    /// The next connection and its remote address.
     pub(crate) async fn accept(&mut self) -> io::Result<(Box<dyn Link>, SocketAddr)> {
         match self {
             Listener::Tcp(listener) => {
                 let (stream, remote) = listener.accept().await?;
-                // Of one that is gone already it fails: whoever reads from it finds that.
+                // This fails if the peer has disconnected already, which the first read detects.
                 let _ = prepare(&stream);
                 Ok((Box::new(stream), remote))
             }

@@ -6,15 +6,15 @@ use std::pin::Pin;
 use bytes::Bytes;
 use tandem_state::NodeId;
 
-/// A response on its way.
+/// A pending response.
 pub type PeerFuture = Pin<Box<dyn Future<Output = Bytes> + Send>>;
 
-/// What a node does with messages from other nodes.
+/// Handles application messages from other nodes.
 pub trait PeerHandler: Send + Sync {
     /// A request; the future's value is the response.
     fn call(&self, from: NodeId, payload: Bytes) -> PeerFuture;
 
-    /// A one-way message. Those of one node arrive in the order in which it sent them. Must not block.
+    /// A one-way message. Messages from one node arrive in the order sent. Must not block.
     fn tell(&self, from: NodeId, payload: Bytes);
 }
 
@@ -24,20 +24,20 @@ pub enum PeerError {
     /// No member has this id, or its address is not known.
     #[error("no such node")]
     NoNode,
-    /// No connection could be made, or it ended before the response.
+    /// Connecting failed, or the connection closed before the response.
     #[error("the node cannot be reached: {0}")]
     Unreachable(String),
-    /// No response in time; the request may have been carried out.
-    #[error("no response in time")]
+    /// The request timed out; it may have been executed.
+    #[error("the request timed out")]
     Timeout,
-    /// Too many messages to this node are waiting.
-    #[error("too many messages to this node are waiting")]
+    /// The queue to this node is full.
+    #[error("too many messages to this node are queued")]
     Overloaded,
-    /// Longer than a frame may be.
+    /// The message exceeds the size limit.
     #[error("the message is too long")]
     TooLong,
-    /// The node serves no application messages (yet).
-    #[error("the node serves no application messages")]
+    /// The node has no [`PeerHandler`] yet.
+    #[error("the node does not handle application messages yet")]
     NoHandler,
     /// This node has been shut down.
     #[error("the node has been shut down")]

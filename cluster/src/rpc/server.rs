@@ -1,4 +1,4 @@
-//! The answering side: takes connections, checks who is there, hands requests to the node.
+//! The RPC server: accepts and authenticates connections, and dispatches requests to the node.
 
 use std::future::Future;
 use std::io;
@@ -20,31 +20,31 @@ use super::{Link, Method};
 use crate::rpc::net::Listener;
 use crate::security::secrets::Secrets;
 
-/// A response on its way; the error is told in words.
+/// A pending response. An error is sent as text.
 pub(crate) type Answer = Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>>;
 
-/// What a node does with what others ask.
+/// The node's handlers for incoming RPCs.
 pub(crate) trait Service: Gate + 'static {
-    /// Whether a member is known to be at an address.
+    /// Whether this is the IP address of a known member.
     fn is_of_member(&self, host: IpAddr) -> bool;
-    /// A request.
+    /// Handles a request.
     fn request(self: Arc<Self>, from: NodeId, method: Method, payload: Bytes) -> Answer;
-    /// Returns when a node has been removed from the cluster.
+    /// Resolves when `node` is removed from the cluster.
     fn expelled(self: Arc<Self>, node: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>>;
-    /// A one-way message, in order.
+    /// Handles a one-way message. Messages arrive in order.
     fn one_way(&self, from: NodeId, method: Method, payload: Bytes);
 }
 
-/// Requests of one connection in work at once; more wait in the kernel.
+/// The limit on concurrent requests per connection. Further ones wait in the socket buffer.
 const IN_WORK_MAX: usize = 1024;
-/// Connections of members at once; those that have not proved themselves have places of their own ([`Unproved`]).
+/// The limit on authenticated connections. Unauthenticated ones have their own limits ([`HandshakeSlots`]).
 const CONNECTIONS_MAX: usize = 512;
-/// Several round trips of the longest links, and a busy machine.
+/// Allows for several round trips on the slowest links, and for a busy machine.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
-/// While responses are owed, the client hears at least this often that the server is alive.
+/// While requests are outstanding, the server sends a keepalive frame at least this often.
 const PULSE: Duration = Duration::from_millis(700);
 
-/// Takes connections until stopped.
+/// Accepts connections until stopped.
 pub(crate) async fn serve<S: Service>(
     mut listener: Listener,
     service: Arc<S>,
@@ -66,7 +66,7 @@ pub(crate) async fn serve<S: Service>(
         let (stream, remote) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::warn!(%error, "the cluster port can't accept");
+                tracing::warn!(%error, "cannot accept a connection on the cluster port");
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 continue;
             }
@@ -82,7 +82,7 @@ pub(crate) async fn serve<S: Service>(
     }
 }
 
-/// What all connections go through.
+/// The state shared by all incoming connections.
 struct Doors<S> {
     service: Arc<S>,
     secrets: Arc<Secrets>,
@@ -92,11 +92,11 @@ struct Doors<S> {
 }
 
 impl<S: Service> Doors<S> {
-    /// One connection, from its first byte to its end.
+    /// Serves one connection until it closes.
     async fn receive(&self, stream: Box<dyn Link>, remote: SocketAddr, mut place: Place) {
         let met = tokio::select! {
             met = met(stream, &*self.service, &self.secrets) => met,
-            () = place.given_up() => Err(late("its place was needed before it had proved who it is")),
+            () = place.given_up() => Err(late("evicted by a newer connection before it authenticated")),
         };
         drop(place);
         let (link, hello) = match met {
@@ -104,17 +104,17 @@ impl<S: Service> Doors<S> {
             Err(error) => return self.refusals.tell(remote, &error),
         };
         if matches!(hello.purpose, Purpose::Join { .. }) {
-            return tracing::info!(node = %hello.node, %remote, "a new node was given its certificate");
+            return tracing::info!(node = %hello.node, %remote, "issued a certificate to a joining node");
         }
         self.unproved.proved(hello.node, remote.ip());
         match Arc::clone(&self.connections).try_acquire_owned() {
             Ok(_permit) => converse(link, hello.node, Arc::clone(&self.service), remote).await,
-            Err(_) => self.refusals.tell(remote, &late("members have too many connections already")),
+            Err(_) => self.refusals.tell(remote, &late("too many member connections")),
         }
     }
 }
 
-/// Who was refused is logged once a second at most: anybody can call.
+/// Warns about refused connections at most once a second, because any host can connect.
 #[derive(Default)]
 struct Refusals(Mutex<Option<Instant>>);
 
@@ -131,7 +131,7 @@ impl Refusals {
     }
 }
 
-/// TLS, and the handshake inside it.
+/// Performs the TLS handshake, then the cluster handshake.
 async fn met<S: Service>(
     stream: Box<dyn Link>,
     service: &S,
@@ -151,7 +151,7 @@ async fn met<S: Service>(
         Ok((link, hello))
     };
     let met = tokio::time::timeout(HANDSHAKE_TIMEOUT, meet).await;
-    met.unwrap_or_else(|_| Err(late("no handshake in time")))
+    met.unwrap_or_else(|_| Err(late("the handshake timed out")))
 }
 
 fn late(why: &str) -> HandshakeError {
@@ -165,7 +165,7 @@ async fn converse<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<S>
         () = expelled => Some("it was removed from the cluster".to_owned()),
     };
     if let Some(why) = ended {
-        tracing::debug!(node = %from, %remote, why, "a node's connection ended");
+        tracing::debug!(node = %from, %remote, why, "a peer connection closed");
     }
 }
 

@@ -1,4 +1,4 @@
-//! What a node answers to other nodes.
+//! The node's handlers for RPCs from other nodes.
 
 use std::future::Future;
 use std::net::IpAddr;
@@ -27,7 +27,7 @@ use crate::rpc::handshake::{Gate, Grant, Hello, Key, Purpose, Refused, Start};
 use crate::rpc::server::{Answer, Service};
 use crate::version::read_message;
 
-/// How a node is, by its own word.
+/// A node's self-reported status.
 #[derive(Debug, Clone, Record)]
 pub(crate) struct Pong {
     #[n(1)]
@@ -52,14 +52,14 @@ pub(crate) struct Pong {
     pub(crate) joining: Option<Joining>,
     #[n(11)]
     pub(crate) index_percent: Option<u8>,
-    /// As the leader: a majority has answered it lately, and what it proposes is committed. From here on, older releases
-    /// say nothing.
+    /// On the leader: a majority acknowledged recently, and its proposals commit. Older releases omit this field and
+    /// the following ones.
     #[n(12)]
     pub(crate) has_quorum: Option<bool>,
-    /// Why the cluster does not take it.
+    /// Why the cluster refuses this node, if it does.
     #[n(13)]
     pub(crate) refused: Option<String>,
-    /// What is left of its lease, as it believes itself.
+    /// The node's own estimate of its remaining lease.
     #[n(14)]
     pub(crate) lease_ms: Option<u64>,
     /// Its last flush was slow, though `storage` may not say so yet.
@@ -71,17 +71,17 @@ pub(crate) struct Pong {
 }
 
 impl Pong {
-    /// How far a learner is, given the last log position that anybody has.
+    /// A learner's progress, given the highest log position of any node.
     pub(crate) fn joining(&self, last: u64) -> Joining {
         self.joining.unwrap_or_else(|| Joining::at(JoinStep::Log, self.applied, last))
     }
 }
 
-/// Bytes of archive records in one answer.
+/// The size limit for archive records in one response.
 const RECORDS_BYTES: usize = 2 * 1024 * 1024;
-/// Longest snapshot that is taken.
+/// The maximum size of a received snapshot.
 const SNAPSHOT_MAX: u64 = 8 * 1024 * 1024 * 1024;
-/// How long a hash waits for its position.
+/// How long a hash request waits for its position to be applied.
 const HASH_WAIT: Duration = Duration::from_secs(5);
 
 impl Gate for Node {
@@ -100,13 +100,13 @@ impl Gate for Node {
                 self.invitations.secret(invitation).map(Some)
             }
             Purpose::Lane { .. } if hello.generation != self.identity.generation => {
-                // A node that was removed says nothing about the cluster; only a voter can have been made one alone.
+                // Ignore a removed node's generation. Only a voter can have been forced into a quorum of its own.
                 let counts =
                     self.newest_seen.may_join(hello.node).is_ok() && self.voters().any(|id| id == hello.node);
                 if counts && hello.generation > self.identity.generation {
                     self.peers.heard_of(hello.generation);
                 }
-                // One that this node declared lost and that was forced too, apart from it and more often.
+                // A node that this one declared lost, and that was forced separately and more often.
                 let is_lost = self.identity.lost.iter().any(|lost| lost.node == hello.node);
                 if is_lost && hello.generation > self.identity.generation {
                     self.forks.met(hello.node, hello.fork);
@@ -114,7 +114,7 @@ impl Gate for Node {
                 let (calling, called) = (hello.generation, self.identity.generation);
                 Err(Refused::Generation { calling, called })
             }
-            // Before all that the log says of the caller: to each of two survivors the other one was removed.
+            // Check the fork before the caller's membership, because each of two survivors has removed the other.
             Purpose::Lane { .. } if hello.fork != self.identity.fork => {
                 self.forks.met(hello.node, hello.fork);
                 let (generation, calling, called) = (hello.generation, hello.fork, self.identity.fork);
@@ -224,7 +224,7 @@ impl Service for Node {
 }
 
 fn decode<T: Record>(bytes: &[u8]) -> Result<T, String> {
-    read_message(bytes).map_err(|e| format!("the request makes no sense: {e}"))
+    read_message(bytes).map_err(|e| format!("malformed request: {e}"))
 }
 
 fn encode<T: Record>(value: &T) -> Result<Bytes, String> {
@@ -259,12 +259,12 @@ impl Node {
 
     async fn lease_proposal(&self, from: NodeId, proposal: Proposal) -> Result<Bytes, String> {
         if !proposal.command.is_of_leases() || proposal.origin.node != from {
-            return Err("this lane carries a node's own commands about leases alone".to_owned());
+            return Err("this lane accepts only the sender's own lease commands".to_owned());
         }
         encode(&self.submit_lease(proposal).await)
     }
 
-    /// This node's own word of itself.
+    /// This node's status.
     pub(crate) fn pong(&self) -> Pong {
         let metrics = self.metrics();
         let (storage, storage_error) = self.health.state();
@@ -301,12 +301,12 @@ impl Node {
             .collect()
     }
 
-    /// The state's hash at a position at which it was kept.
+    /// The hash of the state retained at `position`.
     pub(crate) async fn hash_at(&self, position: u64) -> Result<[u8; 32], String> {
         if !self.wait_applied(position, HASH_WAIT).await {
             return Err(format!("has not applied position {position} in time"));
         }
-        let state = self.shared.kept(position).ok_or("has not kept the state of this position")?;
+        let state = self.shared.kept(position).ok_or("has not retained the state at this position")?;
         tokio::task::spawn_blocking(move || state.hash()).await.map_err(text)
     }
 
@@ -333,10 +333,10 @@ impl Node {
         encode(&PartAnswer::Installed(response.into()))
     }
 
-    /// Adds a part to the snapshot that is being received, or begins with another one.
+    /// Adds a chunk to the snapshot being received, or starts over if it belongs to a different snapshot.
     fn take_part(&self, part: &SnapshotPart) -> Result<Taken, String> {
         if part.total > SNAPSHOT_MAX {
-            return Err("the snapshot is too long".into());
+            return Err("the snapshot is too large".into());
         }
         let mut slot = self.incoming.lock().unwrap_or_else(PoisonError::into_inner);
         let meta = SnapshotMeta::from(part.meta.clone());
@@ -354,7 +354,7 @@ impl Node {
                 let file = file.map_err(text)?;
                 if !file.is_sound().map_err(text)? {
                     slot.take();
-                    return Err("the snapshot was changed on its way: send it again".into());
+                    return Err("the snapshot was corrupted in transit: send it again".into());
                 }
                 Ok(Taken::Whole(file))
             }
@@ -363,7 +363,7 @@ impl Node {
     }
 }
 
-/// What came of a part.
+/// The result of receiving a snapshot chunk.
 enum Taken {
     UpTo(u64),
     Whole(SnapshotFile),

@@ -1,8 +1,8 @@
-//! Where connections wait that have not proved who is there: few places, and those of members' addresses apart.
+//! Slots for connections that have not authenticated yet, with a separate pool for members' addresses.
 //!
-//! Anybody can connect and then say nothing, so a place is kept for a short while only, and one is always found for who comes
-//! ([`tandem_places`]). A flood from many addresses drives out no connection of a member, as it has none of the addresses where members
-//! are.
+//! Any host can connect and stay silent, so a slot is held only briefly, and a new connection always gets one by
+//! evicting another ([`tandem_places`]). A flood from other addresses cannot evict a member's connection, because it
+//! uses the other pool.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -12,29 +12,29 @@ use tandem_fair_slots::{Places, network};
 use tandem_state::NodeId;
 use tokio::sync::oneshot;
 
-/// Connections from addresses where no member is known: nodes that join or moved, and strangers.
+/// Slots for addresses of no known member: nodes that join or have moved, and any other host.
 pub(super) const STRANGERS_MAX: usize = 128;
-/// Connections from members' addresses.
+/// Slots for members' addresses.
 pub(super) const NEIGHBOURS_MAX: usize = 128;
 
-/// See the module.
+/// The two pools of handshake slots.
 pub(super) struct Unproved(Mutex<Inside>);
 
 struct Inside {
     strangers: Places<IpAddr, oneshot::Sender<()>>,
     neighbours: Places<IpAddr, oneshot::Sender<()>>,
-    /// From where each member last proved itself; a small table, for nobody else gets into it.
+    /// The address from which each member last authenticated. The table stays small, because only members enter it.
     proved: BTreeMap<NodeId, IpAddr>,
 }
 
-/// Which of the two kinds of places.
+/// The pool that a slot belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Side {
     Strangers,
     Neighbours,
 }
 
-/// A place; given back when dropped.
+/// A slot, released on drop.
 pub(super) struct Place {
     unproved: Arc<Unproved>,
     side: Side,
@@ -51,19 +51,19 @@ impl Unproved {
         })))
     }
 
-    /// A place for a connection, at the cost of another one when all are taken.
+    /// Takes a slot for a connection, and evicts another connection if the pool is full.
     pub(super) fn enter(self: &Arc<Self>, from: IpAddr, is_of_member: bool) -> Place {
         let (with, given_up) = oneshot::channel();
         let mut inside = self.lock();
         let from = from.to_canonical();
         let is_near = is_of_member || inside.proved.values().any(|proved| *proved == from);
         let side = if is_near { Side::Neighbours } else { Side::Strangers };
-        // Who is driven out learns of it by the other end's drop.
+        // Dropping the evicted connection's sender notifies it.
         let (number, _) = inside.side(side).enter(network(from), with);
         Place { unproved: Arc::clone(self), side, number, given_up }
     }
 
-    /// A member has proved itself from there.
+    /// Records that a member authenticated from this address.
     pub(super) fn proved(&self, node: NodeId, from: IpAddr) {
         self.lock().proved.insert(node, from.to_canonical());
     }
@@ -83,7 +83,7 @@ impl Inside {
 }
 
 impl Place {
-    /// Returns when the place has gone to another connection.
+    /// Resolves when another connection has evicted this one.
     pub(super) async fn given_up(&mut self) {
         let _ = (&mut self.given_up).await;
     }

@@ -8,22 +8,22 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use crate::version::read_message;
 
-/// Longest frame that is sent or taken.
+/// The maximum frame length, sent or received.
 pub(crate) const FRAME_MAX: usize = 64 * 1024 * 1024;
 const HEAD: usize = 1 + 8 + 1;
 
-/// What a frame is.
+/// A frame's type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Wants a response of the same id.
+    /// Expects a response with the same ID.
     Request,
-    /// Wants none.
+    /// Expects no response.
     OneWay,
-    /// A response.
+    /// A successful response.
     Done,
-    /// A refusal in words.
+    /// An error response, as text.
     Failed,
-    /// The server is still at it.
+    /// A keepalive: the server is still processing requests.
     Pulse,
 }
 
@@ -70,7 +70,7 @@ impl Frame {
         let Some(length) = bytes.first_chunk::<4>() else { return Ok(None) };
         let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX);
         if !(HEAD..=FRAME_MAX).contains(&length) {
-            return Err(invalid("a frame of an impossible length"));
+            return Err(invalid("invalid frame length"));
         }
         if bytes.len() < 4 + length {
             bytes.reserve(4 + length - bytes.len());
@@ -78,7 +78,7 @@ impl Frame {
         }
         bytes.advance(4);
         let mut frame = bytes.split_to(length).freeze();
-        let kind = Kind::of(frame.get_u8()).ok_or_else(|| invalid("a frame of an unknown kind"))?;
+        let kind = Kind::of(frame.get_u8()).ok_or_else(|| invalid("unknown frame kind"))?;
         let id = frame.get_u64_le();
         let method = frame.get_u8();
         Ok(Some(Frame { kind, id, method, payload: frame }))
@@ -89,7 +89,7 @@ fn invalid(what: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
-/// How much room a read is given anew, once less than [`ROOM_MIN`] is left: most frames are far shorter.
+/// The read buffer grows by this much once less than [`READ_SPACE_MIN`] is free. Most frames are far shorter.
 const ROOM: usize = 16 * 1024;
 const ROOM_MIN: usize = 2 * 1024;
 
@@ -111,7 +111,7 @@ pub(crate) async fn read(
     }
 }
 
-/// Longest message of a handshake.
+/// The maximum length of a handshake message.
 const PLAIN_MAX: usize = 16 * 1024;
 
 /// Writes one message of the handshake.
@@ -137,16 +137,16 @@ pub(crate) async fn read_bytes(from: &mut (impl AsyncRead + Unpin + ?Sized)) -> 
     from.read_exact(&mut length).await?;
     let length = usize::try_from(u32::from_le_bytes(length)).unwrap_or(usize::MAX);
     if length > PLAIN_MAX {
-        return Err(invalid("this is not a node's handshake"));
+        return Err(invalid("invalid cluster handshake"));
     }
     let mut bytes = vec![0; length];
     from.read_exact(&mut bytes).await?;
     Ok(bytes)
 }
 
-/// What such bytes say.
+/// Decodes a handshake message.
 pub(crate) fn decode_plain<T: Record>(bytes: &[u8]) -> io::Result<T> {
-    read_message(bytes).map_err(|_| invalid("this is not a node's handshake"))
+    read_message(bytes).map_err(|_| invalid("invalid cluster handshake"))
 }
 
 #[cfg(test)]

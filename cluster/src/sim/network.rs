@@ -1,7 +1,7 @@
-//! The network between simulated machines: each connection is two pipes, whose bytes arrive later and in order, as TCP's do.
+//! The simulated network. Each connection is two pipes that deliver bytes with a delay and in order, as TCP does.
 //!
-//! What is sent into a cut waits there and arrives after it, as if it had been sent again and again. What a machine without
-//! power is sent is lost, and it resets those connections when it is back. Nothing arrives but in [`Network::advance`].
+//! Bytes sent into a partition arrive after it heals, as if retransmitted. Bytes sent to a powered-off host are lost,
+//! and the host resets those connections when it boots. Delivery happens only in [`Network::advance`].
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
@@ -15,18 +15,18 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::stream::Stream;
 
-/// A machine's number.
+/// A host's ID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MachineId(pub u8);
 
-/// The network and its time. Clones are handles of the same.
+/// The network and the simulated time. Clones share it.
 #[derive(Debug, Clone)]
 pub struct Network(Arc<Mutex<Hub>>);
 
 type Direction = (MachineId, MachineId);
 type Accepted = (Ends, SocketAddr);
 
-/// Which pipes a stream reads from and writes to.
+/// The pipes that a stream reads from and writes to.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ends {
     pub(super) reads: u64,
@@ -36,7 +36,8 @@ pub(super) struct Ends {
 #[derive(Debug)]
 struct Hub {
     now_us: u64,
-    /// The wall clock at simulated 0 o'clock. Certificates are checked by the real one, which must not be behind.
+    /// The wall clock at simulated time 0. Certificates are validated against the real clock, which must not be behind
+    /// it.
     began_ms: u64,
     choices: u64,
     delay_us: (u64, u64),
@@ -60,19 +61,19 @@ struct Connecting {
 #[derive(Debug)]
 pub(super) struct Pipe {
     way: Direction,
-    /// What is under way, and when it arrives. An empty piece is the end.
+    /// Chunks in flight, with their arrival times. An empty chunk is EOF.
     sent: VecDeque<(u64, Bytes)>,
     arrived: BytesMut,
     under_way: usize,
     ended: bool,
     reset: bool,
-    /// Nobody reads any more.
+    /// The reading end is closed.
     deserted: bool,
     reader: Option<Waker>,
     writer: Option<Waker>,
 }
 
-/// Bytes that a sender's kernel takes before it makes the sender wait.
+/// The send window: bytes in flight before the writer blocks.
 const WINDOW: usize = 256 * 1024;
 
 impl Network {
@@ -99,13 +100,13 @@ impl Network {
         self.hub().now_us
     }
 
-    /// What a wall clock that is right shows.
+    /// The time on an accurate wall clock.
     pub(super) fn wall_ms(&self) -> u64 {
         let hub = self.hub();
         hub.began_ms.saturating_add(hub.now_us / 1000)
     }
 
-    /// Lets time pass, and delivers what is due.
+    /// Advances time and delivers everything that is due.
     pub fn advance(&self, span_us: u64) {
         let mut woken = Vec::new();
         let mut hub = self.hub();
@@ -116,12 +117,12 @@ impl Network {
         woken.into_iter().for_each(Waker::wake);
     }
 
-    /// How long a piece is under way, from and to.
+    /// Sets the range of the one-way latency.
     pub fn set_delay_us(&self, low: u64, high: u64) {
         self.hub().delay_us = (low, high.max(low));
     }
 
-    /// Nothing comes through from one machine to another (`true`), or it does again.
+    /// Blocks (`true`) or restores traffic from one host to another.
     pub fn cut(&self, from: MachineId, to: MachineId, cut: bool) {
         let mut hub = self.hub();
         if cut {
@@ -131,17 +132,17 @@ impl Network {
         };
     }
 
-    /// Ends all connections between two machines at once.
+    /// Resets all connections between two hosts.
     pub fn reset(&self, one: MachineId, other: MachineId) {
         self.reset_where(|(from, to)| (from, to) == (one, other) || (to, from) == (one, other));
     }
 
-    /// A machine loses its power: it says nothing more, not even that.
+    /// Powers a host off, without closing its connections.
     pub(super) fn power_off(&self, machine: MachineId) {
         self.hub().dark.insert(machine);
     }
 
-    /// It has power again, and knows nothing of its connections.
+    /// Powers a host on and resets its connections.
     pub(super) fn power_on(&self, machine: MachineId) {
         self.hub().dark.remove(&machine);
         self.reset_where(|(from, to)| from == machine || to == machine);
@@ -177,12 +178,12 @@ impl Network {
         Ok(Listener { network: self.clone(), address, accepted })
     }
 
-    /// Works on one pipe; `None` if it is gone.
+    /// Runs `work` on a pipe. Returns `None` if the pipe is gone.
     pub(super) fn pipe<T>(&self, pipe: u64, work: impl FnOnce(&mut Pipe) -> T) -> Option<T> {
         self.hub().pipes.get_mut(&pipe).map(work)
     }
 
-    /// Puts bytes on their way; none: the end.
+    /// Sends bytes; an empty chunk is EOF.
     pub(super) fn send(&self, pipe: u64, bytes: Bytes) {
         let mut hub = self.hub();
         let due_us = hub.now_us + hub.delay();
@@ -191,7 +192,7 @@ impl Network {
         }
     }
 
-    /// A stream is closed by its process, or because that is gone.
+    /// Closes a stream, because its process dropped it or exited.
     pub(super) fn close(&self, ends: Ends) {
         let mut hub = self.hub();
         let due_us = hub.now_us + hub.delay();
@@ -232,7 +233,7 @@ impl Hub {
         self.pipes = pipes;
     }
 
-    /// A call into a cut waits for its end; one to a machine where nobody listens is refused.
+    /// A connect across a partition waits until it heals. A connect to an address without a listener is refused.
     fn connect_due(&mut self) {
         for Connecting { from, to, due_us, tell } in std::mem::take(&mut self.connecting) {
             let listener = self.listeners.get(&to).filter(|(_, sender)| !sender.is_closed());
@@ -290,19 +291,19 @@ impl Pipe {
             self.arrived.extend_from_slice(&bytes);
             woken.extend(self.reader.take());
         }
-        // Who writes to a process that is gone hears of it.
+        // Writing to a closed peer causes a reset.
         if self.deserted && !self.reset {
             self.reset = true;
             woken.extend(self.writer.take());
         }
     }
 
-    /// Nobody will read, and the end was sent or can't come.
+    /// The reader is gone, and the pipe has seen EOF or a reset.
     fn is_over(&self) -> bool {
         self.deserted && (self.ended || self.reset)
     }
 
-    /// What has arrived; no bytes are the end.
+    /// Reads the bytes that have arrived. An empty result is EOF.
     pub(super) fn poll_read(&mut self, context: &Context<'_>, room: usize) -> Poll<io::Result<Bytes>> {
         if self.reset {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
@@ -317,7 +318,7 @@ impl Pipe {
         Poll::Ready(Ok(bytes))
     }
 
-    /// How much may be sent now.
+    /// The number of bytes that may be sent now.
     pub(super) fn poll_room(&mut self, context: &Context<'_>) -> Poll<io::Result<usize>> {
         if self.reset {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
@@ -330,7 +331,7 @@ impl Pipe {
     }
 }
 
-/// Where others connect to.
+/// A simulated listening socket.
 pub struct Listener {
     network: Network,
     address: SocketAddr,

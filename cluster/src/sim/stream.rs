@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::network::{Ends, Network};
 
-/// See the module. Its drop closes it.
+/// A simulated TCP stream. Dropping it closes the connection.
 #[derive(Debug)]
 pub struct Stream {
     network: Network,

@@ -63,7 +63,7 @@ impl World {
             world.dirs.push(dir);
         }
         world
-            .until("all are heard of", |world| {
+            .until("all nodes have announced themselves", |world| {
                 let view = world.node(0).view();
                 view.nodes.records.len() == count
             })
@@ -72,12 +72,12 @@ impl World {
         loop {
             let status = world.node(0).status().await;
             let ready = status.quorum && status.nodes.iter().all(|n| n.state == tandem_cluster::MemberState::Up)
-                // Not while voters change: then both sets must stand.
+                // Not during a joint configuration, which needs a quorum of both voter sets.
                 && (count < 3 || status.survives.any_one_node);
             if ready && status.nodes.len() == count {
                 return world;
             }
-            assert!(Instant::now() < deadline, "not all vote: {status:#?}");
+            assert!(Instant::now() < deadline, "not all nodes became voters: {status:#?}");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
@@ -85,7 +85,7 @@ impl World {
     async fn until(&self, what: &str, met: impl Fn(&World) -> bool) {
         let deadline = Instant::now() + WAIT;
         while !met(self) {
-            assert!(Instant::now() < deadline, "never: {what}");
+            assert!(Instant::now() < deadline, "timed out waiting until: {what}");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
@@ -94,7 +94,7 @@ impl World {
         self.nodes[at].as_ref().expect("the node runs")
     }
 
-    /// Which node leads, by a quorum's word.
+    /// The index of the leader, as confirmed by a quorum.
     pub(crate) async fn leader(&self) -> usize {
         let deadline = Instant::now() + WAIT;
         loop {
@@ -118,12 +118,12 @@ impl World {
         self.nodes[at].take().expect("the node runs").shutdown().await;
     }
 
-    /// One more node, by a name of its own choice.
+    /// Starts an additional node with this name.
     pub(crate) async fn start_another(&self, name: &str) -> (TempDir, Cluster) {
         self.start_another_at(0, name).await
     }
 
-    /// The same, invited by a node.
+    /// Starts an additional node with this name, invited by node `at`.
     pub(crate) async fn start_another_at(&self, at: usize, name: &str) -> (TempDir, Cluster) {
         let dir = tempfile::tempdir().unwrap();
         let token = self.node(at).invite(Role::Full, Duration::from_secs(60)).await.unwrap();
@@ -134,12 +134,12 @@ impl World {
         (dir, Cluster::start(config).await.unwrap())
     }
 
-    /// A node falls silent: no goodbye, and it is not started again.
+    /// Crashes a node: it stops without releasing its lease.
     pub(crate) fn cut(&mut self, at: usize) {
         self.nodes[at].take().expect("the node runs");
     }
 
-    /// Waits until a node's record is as wanted on all that run.
+    /// Waits until every running node knows the node `id` and its state satisfies `met`.
     pub(crate) async fn until_known(&self, what: &str, id: NodeId, met: impl Fn(&State) -> bool) {
         self.until(what, |world| {
             world.nodes.iter().flatten().all(|node| {
@@ -154,14 +154,14 @@ impl World {
         let node = self.start_as(at, &self.data(at), self.addresses[at]).await.unwrap();
         let incarnation = node.incarnation();
         self.nodes[at] = Some(node);
-        self.until("the restarted node is heard of", |world| {
+        self.until("the restarted node has announced itself", |world| {
             let view = world.node(at).view();
             view.nodes.records.get(&world.node(at).node_id()).is_some_and(|n| n.incarnation == incarnation)
         })
         .await;
     }
 
-    /// Starts a node that is reached by a wire alone.
+    /// Starts a node that peers reach only through the proxy.
     pub(crate) async fn restart_behind(&mut self, at: usize, wire: &Wire) {
         let advertise = wire.address().to_string();
         let config = NodeConfig { advertise, ..config(at, &self.data(at), FREE, self.timing[at]) };
@@ -170,7 +170,7 @@ impl World {
         self.nodes[at] = Some(node);
     }
 
-    /// Bytes of a node's newest snapshot.
+    /// The size of a node's newest snapshot.
     pub(crate) fn snapshot_bytes(&self, at: usize) -> u64 {
         let files = std::fs::read_dir(self.data(at).join("snapshots")).unwrap().map(Result::unwrap);
         let kept = files.filter(|file| file.path().extension().is_some_and(|kind| kind == "snap"));
@@ -183,10 +183,10 @@ impl World {
         self.addresses[at] = self.node(at).address();
     }
 
-    /// Why a node does not start.
+    /// The error with which a node fails to start.
     pub(crate) async fn start_error(&self, at: usize) -> String {
         match self.start_as(at, &self.data(at), self.addresses[at]).await {
-            Ok(_) => panic!("it starts"),
+            Ok(_) => panic!("the node started unexpectedly"),
             Err(error) => error.to_string(),
         }
     }
@@ -196,7 +196,7 @@ impl World {
         Cluster::start(config(at, data, listen, timing)).await
     }
 
-    /// Starts a directory as the node of this number, at another address, and no part of this world.
+    /// Starts a data directory as node `at`, on a new port. The world does not track that node.
     pub(crate) async fn start_at(&self, at: usize, data: &Path) -> Result<Cluster, StartError> {
         self.start_as(at, data, FREE).await
     }
@@ -205,9 +205,9 @@ impl World {
         self.dirs[at].path().join("data")
     }
 
-    /// Waits until all follow the newest rules.
+    /// Waits until the newest state machine version is active on all nodes.
     pub(crate) async fn until_rules_are_newest(&self) {
-        self.until("the newest rules are in force everywhere", |world| {
+        self.until("the newest apply version is active on all nodes", |world| {
             world.nodes.iter().flatten().all(|node| node.view().apply_version == NEWEST_APPLY_VERSION)
         })
         .await;
@@ -229,7 +229,7 @@ impl World {
         std::fs::write(path, bytes).unwrap();
     }
 
-    /// Takes the last bytes away.
+    /// Truncates the newest log file by `bytes`.
     pub(crate) fn cut_log(&self, at: usize, bytes: u64) {
         let file = std::fs::File::options().write(true).open(self.log_file(at)).unwrap();
         let length = file.metadata().unwrap().len();
@@ -245,7 +245,7 @@ impl World {
         path.display().to_string()
     }
 
-    /// A node's oldest file of events; it has another one too.
+    /// A node's oldest event segment. Asserts that there is a newer one.
     pub(crate) fn old_events(&self, at: usize) -> std::path::PathBuf {
         let files = std::fs::read_dir(self.dirs[at].path().join("data/archive/events")).unwrap();
         let mut paths: Vec<_> = files.map(|file| file.unwrap().path()).collect();
@@ -254,7 +254,7 @@ impl World {
         paths.swap_remove(0)
     }
 
-    /// All nodes have applied what any has.
+    /// Waits until all nodes have applied the highest position of any node.
     pub(crate) async fn settle(&self) {
         let position = self.nodes.iter().flatten().map(Cluster::applied).max().unwrap();
         for node in self.nodes.iter().flatten() {
@@ -329,7 +329,7 @@ pub(crate) fn tenant(name: &str) -> Command {
     }
 }
 
-/// Some hundred bytes of state for each of these extensions of a tenant.
+/// Creates extensions that add a few hundred bytes of state each.
 pub(crate) fn extensions(tenant: &str, numbers: std::ops::Range<u32>) -> Command {
     let extension = |number: u32| Extension {
         number: number.to_string(),
@@ -348,7 +348,7 @@ fn party(number: &str) -> Party {
 /// A call of the first tenant with one attempt.
 pub(crate) fn create_call(node: &Cluster, id: u128) -> Command {
     let view = node.view();
-    let tenant = view.tenant_by_name("acme").expect("made before").0;
+    let tenant = view.tenant_by_name("acme").expect("the tenant exists").0;
     let now = view.time;
     Command::CreateCall {
         node_epoch: node.node_epoch(),
@@ -358,7 +358,7 @@ pub(crate) fn create_call(node: &Cluster, id: u128) -> Command {
             tenant,
             owner: node.node_id(),
             direction: CallDirection::Internal,
-            // An extension has ten at once.
+            // A distinct caller for each call, because an extension is limited to ten concurrent calls.
             from: party(&id.to_string()),
             to: party("102"),
             start: now,

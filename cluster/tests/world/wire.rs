@@ -1,4 +1,4 @@
-//! A wire between nodes, on a port of its own, whose connections break after some bytes.
+//! A TCP proxy between nodes that breaks each connection after a number of bytes.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ struct Passed {
 }
 
 impl Wire {
-    /// A wire to a place that is not known yet; a connection breaks once it has carried so many bytes there.
+    /// A proxy whose target is set later. It breaks each connection after forwarding `bytes` to the target.
     pub(crate) async fn that_breaks_after(bytes: u64) -> Wire {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -43,7 +43,7 @@ impl Wire {
         self.target.send_replace(Some(target));
     }
 
-    /// Bytes that it has carried there, and how many of its connections broke.
+    /// The bytes forwarded to the target, and the number of broken connections.
     pub(crate) fn carried(&self) -> (u64, u64) {
         (self.passed.bytes.load(Ordering::Relaxed), self.passed.breaks.load(Ordering::Relaxed))
     }

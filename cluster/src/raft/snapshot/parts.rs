@@ -1,4 +1,4 @@
-//! A snapshot that is being received: parts go to a file, and a sender that lost its connection goes on where that ends.
+//! Receives a snapshot. Chunks go to a file, and a sender that lost its connection resumes at the end of that file.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use crate::raft::SnapshotMeta;
 use crate::storage::disk::DiskFile;
 use crate::storage::segment::SegmentError;
 
-/// See the module.
+/// A partly received snapshot.
 #[derive(Debug)]
 pub(crate) struct Incoming {
     meta: SnapshotMeta,
@@ -18,7 +18,7 @@ pub(crate) struct Incoming {
 }
 
 impl Incoming {
-    /// Begins to receive one.
+    /// Starts receiving a snapshot of `total` bytes.
     pub(crate) fn begin(
         files: &SnapshotFiles,
         meta: SnapshotMeta,
@@ -28,12 +28,12 @@ impl Incoming {
         Ok(Incoming { meta, total, path, file, received: 0 })
     }
 
-    /// It is this one: equal metas have equal bytes, whoever sends them.
+    /// Whether this is the same snapshot. Equal metadata implies equal bytes, from any sender.
     pub(crate) fn is(&self, meta: &SnapshotMeta, total: u64) -> bool {
         self.meta == *meta && self.total == total
     }
 
-    /// Adds a part that begins where the last one ended; others are passed by.
+    /// Appends a chunk that starts at the current offset, and ignores any other.
     pub(crate) fn add(&mut self, offset: u64, bytes: &[u8]) -> Result<(), SegmentError> {
         if offset == self.received {
             self.file.write_at(offset, bytes).map_err(|e| SegmentError::io(&self.path, e))?;
@@ -42,7 +42,7 @@ impl Incoming {
         Ok(())
     }
 
-    /// The whole file, once it is there.
+    /// The file, once it is complete.
     pub(crate) fn whole(&self) -> Option<Result<SnapshotFile, SegmentError>> {
         (self.received >= self.total).then(|| SnapshotFile::open(&self.path))
     }
@@ -51,7 +51,7 @@ impl Incoming {
 impl Drop for Incoming {
     fn drop(&mut self) {
         if let Err(error) = std::fs::remove_file(&self.path) {
-            tracing::debug!(%error, "what was received of a snapshot stays for now");
+            tracing::debug!(%error, "cannot delete the received snapshot's temporary file");
         }
     }
 }
@@ -69,7 +69,7 @@ mod tests {
         let mut incoming = Incoming::begin(&files, meta.clone(), 5).unwrap();
         incoming.add(0, b"abc").unwrap();
         assert!(incoming.whole().is_none());
-        // The connection breaks here; the same snapshot is offered again, from its beginning.
+        // The connection breaks here, and the sender offers the same snapshot from the start.
         assert!(incoming.is(&meta, 5) && !incoming.is(&meta, 6));
         incoming.add(0, b"abc").unwrap();
         assert_eq!(incoming.received, 3);

@@ -1,4 +1,4 @@
-//! A snapshot's file while it is written: the checksum of the rest is put into its head at the end.
+//! Writes a snapshot file. The header, which holds the body's checksum, is written last.
 
 use std::io::{self, Write};
 
@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use super::{HEADER, MAGIC};
 use crate::storage::disk::DiskFile;
 
-/// See the module.
+/// A buffered writer that hashes the body.
 pub(crate) struct Writing {
     file: Box<dyn DiskFile>,
     at: u64,
@@ -22,7 +22,7 @@ impl Writing {
         Ok(Writing { file, at: HEADER as u64, buffer: Vec::with_capacity(BUFFER), hash: Sha256::new() })
     }
 
-    /// Adds bytes behind the head.
+    /// Appends bytes to the body.
     pub(crate) fn rest(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.hash.update(bytes);
         if self.buffer.len() + bytes.len() > BUFFER {
@@ -32,7 +32,7 @@ impl Writing {
         Ok(())
     }
 
-    /// Writes the head and makes all of it durable.
+    /// Writes the header and syncs the file.
     pub(crate) fn end(mut self) -> io::Result<()> {
         self.flush()?;
         let head = [MAGIC.as_slice(), &self.hash.finalize()].concat();

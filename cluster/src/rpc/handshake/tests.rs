@@ -1,4 +1,4 @@
-//! Each mismatch is told on both sides, and nobody gets in without a certificate or a token's secret.
+//! Both sides report each mismatch, and no client is admitted without a certificate or a token's secret.
 
 use rustls::pki_types::CertificateDer;
 

@@ -1,4 +1,4 @@
-//! A real port with real TLS: who has not proved itself is in nobody's way.
+//! Tests on a real port with real TLS: unauthenticated connections must not lock members out.
 
 use std::path::Path;
 
@@ -19,7 +19,7 @@ const HERE: NodeId = NodeId(1);
 const MEMBER: NodeId = NodeId(2);
 const MEMBERS_HOST: [u8; 4] = [127, 0, 0, 1];
 
-/// Says back what it is asked.
+/// Echoes each request.
 struct Echo;
 
 impl Gate for Echo {
@@ -76,9 +76,9 @@ async fn connect(from: [u8; 4], to: SocketAddr) -> TcpStream {
     socket.connect(to).await.unwrap()
 }
 
-/// Each comes from one of fifty addresses; every other one begins with TLS, and then says no more.
+/// Opens `count` connections from fifty loopback addresses. Every second one starts a TLS handshake and then stalls.
 async fn strangers(count: usize, to: SocketAddr) -> Vec<TcpStream> {
-    // A record of a handshake with 512 bytes, of which the first come: a ClientHello of as many.
+    // The first bytes of a 512-byte TLS handshake record with a ClientHello.
     const BEGUN: [u8; 9] = [22, 3, 1, 2, 0, 1, 0, 1, 252];
     let mut all = Vec::new();
     for number in 0..count {
@@ -111,7 +111,7 @@ async fn ask(link: &mut Box<dyn Link>, word: &'static str) -> Bytes {
     read(link, &mut BytesMut::new()).await.unwrap().unwrap().payload
 }
 
-/// Of those that hold on, how many are left.
+/// How many of the connections are still open.
 async fn left(strangers: &mut [TcpStream]) -> usize {
     let mut left = 0;
     for stream in strangers {
