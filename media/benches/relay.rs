@@ -1,6 +1,6 @@
 //! Cost of one relayed packet without system calls: `cargo bench -p tandem-media --features bench`.
 
-#![allow(missing_docs, reason = "criterion makes the functions")]
+#![allow(missing_docs, reason = "criterion generates the functions")]
 
 use std::hint::black_box;
 use std::net::SocketAddr;

@@ -1,12 +1,12 @@
-//! What sessions cost whose sound the switch itself makes, hears or changes: CPU seconds for a minute of each kind, without system calls.
-//! Prints one JSON object.
+//! Measures sessions in which Tandem generates, decodes or transcodes audio: CPU seconds per minute of each kind,
+//! without system calls. Prints one JSON object.
 //!
 //! `cargo run --release -p tandem-media --example sessions`
 #![allow(
     clippy::disallowed_types,
     clippy::disallowed_methods,
     clippy::print_stdout,
-    reason = "it measures, and prints"
+    reason = "a benchmark reads the clock and prints its results"
 )]
 
 use std::net::SocketAddr;
@@ -47,7 +47,7 @@ fn session(codecs: &[&str], nodes: Vec<NodePlan>) -> Relay {
     relay
 }
 
-/// Seconds of CPU for a minute in which all ends of a session speak; those that code in Opus say a silence of its own.
+/// CPU seconds for one minute in which every end of a session sends audio. Opus ends send an Opus silence frame.
 fn minute(codecs: &[&str], nodes: Vec<NodePlan>) -> f64 {
     let mut relay = session(codecs, nodes);
     let mut packets: Vec<Vec<u8>> = codecs
@@ -84,7 +84,7 @@ fn minute(codecs: &[&str], nodes: Vec<NodePlan>) -> f64 {
     began.elapsed().as_secs_f64()
 }
 
-/// Seconds of CPU for a minute of a room in which three of so many speak, each in a session of his own.
+/// CPU seconds for one minute of a conference with three active speakers. Each participant has its own session.
 fn room(codec: &str, members: usize) -> f64 {
     let end = EndId(0);
     let samples = Some((0..8_000).map(|at| (at * 37 % 9_000) - 4_500).collect());
@@ -107,7 +107,7 @@ fn room(codec: &str, members: usize) -> f64 {
     let mut sessions: Vec<Relay> = (0..members).map(|_| session(&[codec], vec![seat.clone()])).collect();
     let (mut rooms, mut told, mut out, began) = (Rooms::default(), 0, vec![0; 512], Instant::now());
     for (now_us, packet) in (0..).step_by(20_000).zip(&said) {
-        // The others send their silence as comfort noise: nothing.
+        // The other participants suppress silence and send no packets.
         for session in sessions.iter_mut().take(3) {
             session.handle_rtp(now_us, end, SocketAddr::from(([192, 0, 2, 1], 4000)), packet);
         }
@@ -118,7 +118,7 @@ fn room(codec: &str, members: usize) -> f64 {
         }
         rooms.go_on();
     }
-    assert_eq!(told, members * said.len(), "everybody hears every frame");
+    assert_eq!(told, members * said.len(), "every participant receives every frame");
     began.elapsed().as_secs_f64()
 }
 

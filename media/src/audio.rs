@@ -1,24 +1,24 @@
-//! Sound as the nodes of a session take it (8 kHz, one channel), and the WAV files that it comes from and goes to.
+//! Reads and writes WAV files, and converts them to the processors' audio format (8 kHz, mono).
 
 use crate::g711::Law;
 
-/// Samples in a second.
+/// Sample rate in Hz.
 pub const RATE: u32 = 8000;
-/// The longest recording that is taken, in seconds.
+/// Maximum length of a recording or WAV file, in seconds.
 pub const SECONDS_MAX: usize = 3_600;
 
-/// Why a file is not taken.
+/// The reason why a WAV file is rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum WavError {
-    /// Something else, or cut short.
-    #[error("this is no WAV file")]
+    /// The file has another format or is truncated.
+    #[error("the file is not a valid WAV file")]
     NoWav,
-    /// Compressed, or with more than two channels, or at an odd rate.
+    /// The file is compressed, has more than two channels, or has an unsupported sample rate.
     #[error(
-        "WAV files are taken as PCM of 8, 16 or 24 bits, A-law or mu-law, of one or two channels, at 8 to 48 kHz"
+        "unsupported WAV format: use 8, 16 or 24-bit PCM, A-law or mu-law, mono or stereo, at 8 to 48 kHz"
     )]
     Format,
-    /// It has no sound at all.
+    /// The file contains no samples.
     #[error("this WAV file is empty")]
     Empty,
     /// Longer than [`SECONDS_MAX`].
@@ -26,7 +26,7 @@ pub enum WavError {
     TooLong,
 }
 
-/// How the sound of a file is written.
+/// The contents of a `fmt ` chunk.
 struct Format {
     coding: Coding,
     channels: usize,
@@ -35,11 +35,11 @@ struct Format {
 
 enum Coding {
     G711(Law),
-    /// With so many octets for a sample.
+    /// Linear PCM with this many octets per sample.
     Pcm(usize),
 }
 
-/// The sound of a WAV file.
+/// Decodes a WAV file to 8 kHz mono samples.
 pub fn of_wav(file: &[u8]) -> Result<Vec<i16>, WavError> {
     let rest = file.strip_prefix(b"RIFF").and_then(|rest| rest.get(4..)).ok_or(WavError::NoWav)?;
     let mut chunks = rest.strip_prefix(b"WAVE").ok_or(WavError::NoWav)?;
@@ -55,20 +55,21 @@ pub fn of_wav(file: &[u8]) -> Result<Vec<i16>, WavError> {
     Err(WavError::NoWav)
 }
 
-/// The first chunk, and what follows it. A file that is still being written says too great a length.
+/// Splits off the first chunk as (ID, body, remainder). The length is clamped, because a file that is still being
+/// written declares more than it holds.
 fn chunk(bytes: &[u8]) -> Option<(&[u8; 4], &[u8], &[u8])> {
     let (name, rest) = bytes.split_first_chunk::<4>()?;
     let (length, rest) = rest.split_first_chunk::<4>()?;
     let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX).min(rest.len());
     let (body, following) = rest.split_at(length);
-    // A chunk of an odd length has an octet behind it that counts for nothing.
+    // A chunk of odd length is followed by a padding octet.
     Some((name, body, following.get(length % 2..).unwrap_or_default()))
 }
 
 fn format_of(body: &[u8]) -> Option<Format> {
     let word = |at: usize| body.get(at..at + 2)?.try_into().ok().map(u16::from_le_bytes);
     let rate = u32::from_le_bytes(body.get(4..8)?.try_into().ok()?);
-    // The extensible format has the true one in front of its identifier.
+    // WAVE_FORMAT_EXTENSIBLE has the real format tag at the start of its subformat GUID.
     let tag = match word(0)? {
         0xfffe => word(24)?,
         tag => tag,
@@ -105,10 +106,10 @@ fn samples(format: &Format, data: &[u8]) -> Result<Vec<i16>, WavError> {
     if sound.is_empty() { Err(WavError::Empty) } else { Ok(sound) }
 }
 
-/// Half the length of the low pass, in samples of the lower rate.
+/// Half the length of the low-pass filter, in output samples.
 const REACH: f64 = 16.0;
 
-/// From a higher rate to [`RATE`]: each new sample is the old ones around it, weighed by a windowed low pass below 3.8 kHz.
+/// Downsamples to [`RATE`] with a Hann-windowed sinc low-pass filter at 3.8 kHz.
 fn resampled(sound: &[f32], rate: u32) -> Vec<i16> {
     if rate == RATE {
         return sound.iter().map(|sample| whole(*sample)).collect();
@@ -123,7 +124,7 @@ fn resampled(sound: &[f32], rate: u32) -> Vec<i16> {
         let sinc = if at.abs() < 1e-9 { 1.0 } else { at.sin() / at };
         cutoff * sinc * window
     };
-    // Whole steps lead back to the same place between two old samples, and to the same weights.
+    // Polyphase filter: the fractional position between two input samples repeats, and so do the weights.
     let places = RATE / common_factor(rate, RATE);
     let around = index(reach) + 1;
     let weights = |number: u32| -> Vec<f32> {
@@ -141,7 +142,7 @@ fn resampled(sound: &[f32], rate: u32) -> Vec<i16> {
     (0..u32::try_from(index(len)).unwrap_or(0)).zip(weights.iter().cycle()).map(new).collect()
 }
 
-/// Sums in eight lanes, which the compiler vectorises. Every node resamples all its prompts when it starts.
+/// Sums in eight lanes, which the compiler vectorises. Speed matters: every node resamples all prompts at startup.
 fn dot_product(samples: &[f32], weights: &[f32]) -> f32 {
     let (weights, last_weights) = weights.get(..samples.len()).unwrap_or(weights).as_chunks::<8>();
     let mut lanes = [0.0; 8];
@@ -159,17 +160,17 @@ fn common_factor(one: u32, other: u32) -> u32 {
     if other == 0 { one } else { common_factor(other, one % other) }
 }
 
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to what fits")]
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to the target range")]
 fn index(value: f64) -> usize {
     value.clamp(0.0, 1e15) as usize
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "clamped to what fits")]
+#[expect(clippy::cast_possible_truncation, reason = "clamped to the target range")]
 fn whole(sample: f32) -> i16 {
     sample.round().clamp(f32::from(i16::MIN), f32::from(i16::MAX)) as i16
 }
 
-/// A WAV file of mu-law octets at [`RATE`], one of each channel in turn.
+/// Builds a WAV file from interleaved mu-law octets at [`RATE`].
 pub fn wav_of(sound: &[u8], channels: u8) -> Vec<u8> {
     let length = |octets: usize| u32::try_from(octets).unwrap_or(u32::MAX).to_le_bytes();
     let mut file = Vec::with_capacity(sound.len() + 60);
@@ -177,7 +178,7 @@ pub fn wav_of(sound: &[u8], channels: u8) -> Vec<u8> {
     file.extend(length(sound.len() + sound.len() % 2 + 50));
     file.extend(b"WAVEfmt ");
     file.extend(length(18));
-    // Mu-law, channels, so many samples and octets in a second, one octet for each sample, 8 bits, nothing more.
+    // Format tag (mu-law), channels, sample rate, byte rate, block alignment, 8 bits per sample, no extension.
     file.extend([7, 0, channels, 0]);
     file.extend(RATE.to_le_bytes());
     file.extend((RATE * u32::from(channels)).to_le_bytes());
@@ -210,7 +211,7 @@ mod tests {
         file
     }
 
-    /// Root mean square of a tone that went through.
+    /// The RMS level of a tone after resampling.
     fn level(rate: u32, hz: f64) -> f64 {
         let tone = |at: u32| {
             (10_000.0 * (f64::from(at) / f64::from(rate) * hz * std::f64::consts::TAU).sin()) as i16

@@ -1,6 +1,7 @@
-//! Codecs that the switch speaks itself. Its own sound is always of 8 kHz and one channel: nodes need to know nothing of codecs.
+//! The codecs that Tandem can encode and decode. Internal audio is always 8 kHz mono, so processors are
+//! codec-independent.
 //!
-//! One more codec is a file in `codec/`, a variant of [`Coding`], and its place in [`Decoder`] and [`Encoder`].
+//! To add a codec, add a file in `codec/` and a variant to [`Coding`], [`Decoder`] and [`Encoder`].
 
 mod g722;
 mod opus;
@@ -9,44 +10,44 @@ use crate::g711::Law;
 use crate::plan::Codec;
 use crate::processor::FRAME;
 
-/// How sound is coded.
+/// A supported audio codec.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Coding {
     /// One octet for each sample (ITU-T G.711).
     G711(Law),
-    /// Four kilohertz of its seven (ITU-T G.722).
+    /// ITU-T G.722, lower sub-band only (4 of its 7 kHz).
     G722,
     /// RFC 6716.
     Opus,
 }
 
-/// The most octets that a frame of 20 ms takes.
+/// Maximum size of an encoded 20 ms frame, in octets.
 pub(crate) const CODED_MAX: usize = 400;
-/// The most samples that a packet is heard of: 120 ms.
+/// Maximum number of samples decoded from one packet: 120 ms.
 const SAMPLES_MAX: usize = 6 * FRAME;
 
 impl Coding {
-    /// That of a codec, if the switch speaks it.
+    /// Maps a negotiated codec to its implementation, if Tandem has one.
     pub fn of(codec: &Codec) -> Option<Coding> {
         if let Some(law) = Law::of(codec) {
             return Some(Coding::G711(law));
         }
         match (codec.name.to_ascii_uppercase().as_str(), codec.clock_rate, codec.channels) {
-            // Its clock counts half of its samples, by an old mistake (RFC 3551 section 4.5.2).
+            // For historical reasons the RTP clock rate is half the sample rate (RFC 3551 section 4.5.2).
             ("G722", 8000, 1) => Some(Coding::G722),
-            // It is always said to have two channels (RFC 7587 section 7).
+            // SDP always declares two channels for Opus (RFC 7587 section 7).
             ("OPUS", 48_000, 2) => Some(Coding::Opus),
             _ => None,
         }
     }
 
-    /// Ticks of its RTP clock in one of the switch's samples.
+    /// RTP clock ticks per 8 kHz sample.
     pub(crate) fn ticks(self) -> u32 {
         if self == Coding::Opus { 6 } else { 1 }
     }
 }
 
-/// Makes samples of what a far party says.
+/// Decodes RTP payloads to samples.
 #[derive(Debug)]
 pub(crate) enum Decoder {
     G711(Law),
@@ -54,7 +55,7 @@ pub(crate) enum Decoder {
     Opus(opus::Decoder),
 }
 
-/// Makes of samples what a far party hears.
+/// Encodes samples to RTP payloads.
 #[derive(Debug)]
 pub(crate) enum Encoder {
     G711(Law),
@@ -71,7 +72,7 @@ impl Decoder {
         }
     }
 
-    /// The samples of a packet, in place of those that were there.
+    /// Decodes one payload, replacing the contents of `samples`.
     pub(crate) fn decode(&mut self, payload: &[u8], samples: &mut Vec<i16>) {
         samples.clear();
         let payload = payload.get(..SAMPLES_MAX).unwrap_or(payload);
@@ -92,7 +93,7 @@ impl Encoder {
         }
     }
 
-    /// Writes a frame; gives how many octets it has. `to` has room for [`CODED_MAX`].
+    /// Encodes one frame and returns its length in octets. `to` must hold at least [`ENCODED_MAX`] octets.
     pub(crate) fn encode(&mut self, samples: &[i16; FRAME], to: &mut [u8]) -> usize {
         match self {
             Encoder::G711(law) => {
@@ -115,13 +116,13 @@ mod tests {
     fn tone(hertz: f64, from: usize) -> [i16; FRAME] {
         std::array::from_fn(|at| {
             let turn = std::f64::consts::TAU * hertz * (from + at) as f64 / 8000.0;
-            #[expect(clippy::cast_possible_truncation, reason = "it fits")]
+            #[expect(clippy::cast_possible_truncation, reason = "the amplitude fits in i16")]
             let sample = (turn.sin() * 8_000.0) as i16;
             sample
         })
     }
 
-    /// The share of the energy at a frequency.
+    /// The fraction of the signal's energy at one frequency.
     fn share(samples: &[i16], hertz: f64) -> f64 {
         let turn = 2.0 * (std::f64::consts::TAU * hertz / 8000.0).cos();
         let energy: f64 = samples.iter().map(|s| f64::from(*s).powi(2)).sum();

@@ -1,8 +1,11 @@
-//! Rooms: whoever has a [seat](crate::plan::NodePlan::Seat) in one hears all others there, in whatever session they are.
+//! Conference mixing. Each [participant](crate::plan::ProcessorPlan::Participant) hears all the others, across
+//! sessions.
 //!
-//! Who owns the sessions keeps the rooms, and mixes every 20 ms: all seats speak ([`Relay::say`](crate::Relay::say)), what was said is
-//! [added up](Rooms::add_up) with what seats of other owners said, and all seats hear ([`Relay::hear`](crate::Relay::hear)). All who say
-//! nothing hear the same, which is coded once.
+//! The media worker that owns the sessions also owns the mixers, and runs three steps every 20 ms: participants
+//! contribute their audio ([`Relay::feed_conferences`](crate::Relay::feed_conferences)), the mixers
+//! [add](ConferenceMixers::mix) the audio from other workers, and participants receive the result
+//! ([`Relay::poll_conference_packet`](crate::Relay::poll_conference_packet)). Silent participants all receive the same
+//! mix, which is encoded once per codec.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -11,47 +14,47 @@ use crate::codec::{CODED_MAX, Coding, Encoder};
 use crate::plan::RoomId;
 use crate::processor::FRAME;
 
-/// Frames of other owners that wait at most: more would stay behind for good.
+/// Maximum number of queued frames from another worker. A longer queue would add permanent delay.
 const WAITING_MAX: usize = 4;
 
-/// What was said in a room within 20 ms.
+/// The summed audio of a conference for 20 ms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Said {
-    /// To all.
+    /// Audio for all participants.
     pub open: [i32; FRAME],
-    /// To those alone who hear what is whispered.
+    /// Audio only for participants who hear whispers.
     pub aside: [i32; FRAME],
 }
 
-/// The rooms of one owner of sessions.
+/// The conference mixers of one media worker.
 #[derive(Debug, Default)]
 pub struct Rooms(BTreeMap<RoomId, Room>);
 
-/// What is said in one of them now.
+/// The mixer of one conference on one worker.
 #[derive(Debug, Default)]
 pub(crate) struct Room {
     said: Said,
     is_said: bool,
-    /// By other owners, with what of it was not heard yet.
+    /// Frames from other workers that have not been mixed yet, by worker.
     others: Vec<(usize, VecDeque<Said>)>,
     chime: Option<Chime>,
-    /// Who has come, in his own words, with what of each was heard.
+    /// Recorded names of joining participants, each with its playback position.
     names: VecDeque<(Arc<[i16]>, usize)>,
-    /// So many are there.
+    /// Number of participants on this worker in the current frame.
     seats: usize,
-    /// Of them, those of whom all hear when they come and go: now, and 20 ms ago.
+    /// Number of participants with join and leave chimes, in the current and in the previous frame.
     chiming: [usize; 2],
-    /// What all hear who say nothing.
+    /// The mix for silent participants, one entry per codec.
     common: Vec<Common>,
 }
 
-/// The same sound for many, in one codec.
+/// The mix that silent participants share, encoded in one codec.
 #[derive(Debug)]
 struct Common {
     coding: Coding,
     encoder: Encoder,
     octets: [u8; CODED_MAX],
-    /// Of the present frame, once it is coded.
+    /// Length of the current frame, once it has been encoded.
     len: Option<usize>,
 }
 
@@ -69,12 +72,13 @@ impl Said {
 }
 
 impl Rooms {
-    /// Whether nobody is in any.
+    /// Whether this worker has no conferences.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Everybody has spoken. Gives to `tell` what is news to other owners who have seats in the same room, and adds what came from them.
+    /// Call after all local participants have contributed. Passes each local sum to `publish` for the other workers,
+    /// then adds the frames received from them.
     pub fn add_up(&mut self, mut tell: impl FnMut(&RoomId, &Said)) {
         self.0.retain(|_, room| room.seats > 0 || room.chiming != [0, 0]);
         for (id, room) in &mut self.0 {
@@ -89,7 +93,7 @@ impl Rooms {
         }
     }
 
-    /// Everybody has heard it.
+    /// Resets the mixers for the next frame. Call after all participants have received the current one.
     pub fn go_on(&mut self) {
         for room in self.0.values_mut() {
             (room.said, room.is_said) = (Said::default(), false);
@@ -98,7 +102,7 @@ impl Rooms {
         }
     }
 
-    /// What was said at another owner, if somebody here hears it.
+    /// Queues a frame from another worker, if this worker has participants in that conference.
     pub fn hear_of(&mut self, id: &RoomId, owner: usize, said: Said) {
         let Some(room) = self.0.get_mut(id) else { return };
         if !room.others.iter().any(|(known, _)| *known == owner) {
@@ -111,7 +115,7 @@ impl Rooms {
         }
     }
 
-    /// The room, which there is from now on.
+    /// Returns the mixer of a conference, creating it if necessary.
     pub(crate) fn enter(&mut self, id: &RoomId) -> &mut Room {
         self.0.entry(id.clone()).or_default()
     }
@@ -122,7 +126,7 @@ impl Rooms {
 }
 
 impl Room {
-    /// One more is there, and says this, if anything. Whoever comes or goes is heard where `chimes` says so.
+    /// Counts one participant and adds its audio, if any. With `chimes`, its joining and leaving trigger a chime.
     pub(crate) fn take(&mut self, said: Option<&[i16; FRAME]>, is_aside: bool, chimes: bool) {
         self.seats += 1;
         self.chiming[0] += usize::from(chimes);
@@ -133,12 +137,12 @@ impl Room {
         }
     }
 
-    /// Somebody comes who is called so. Names wait for each other.
+    /// Queues the recorded name of a joining participant. Names play one after another.
     pub(crate) fn announce(&mut self, name: Arc<[i16]>) {
         self.names.push_back((name, 0));
     }
 
-    /// Says who came, behind the chime.
+    /// Plays the next recorded name once the chime has finished.
     fn call_names(&mut self) {
         let Some((name, at)) = self.names.front_mut().filter(|_| self.chime.is_none()) else { return };
         let rest = name.get(*at..).unwrap_or_default();
@@ -150,7 +154,7 @@ impl Room {
         }
     }
 
-    /// Somebody came, or went.
+    /// Plays a chime when a participant has joined or left.
     fn ring(&mut self) {
         let [now, before] = self.chiming;
         if now != before {
@@ -165,7 +169,7 @@ impl Room {
         }
     }
 
-    /// What somebody hears who said this.
+    /// The mix minus a participant's own audio.
     pub(crate) fn without(&self, own: &[i16; FRAME], hears_asides: bool) -> [i16; FRAME] {
         let mut heard = self.all(hears_asides);
         let said = self.said.open.iter().zip(&self.said.aside).zip(own);
@@ -176,7 +180,7 @@ impl Room {
         heard
     }
 
-    /// What somebody hears who said nothing.
+    /// The full mix, as a silent participant hears it.
     pub(crate) fn all(&self, hears_asides: bool) -> [i16; FRAME] {
         let mut heard = self.said.open.map(clamped);
         if hears_asides {
@@ -189,7 +193,7 @@ impl Room {
         heard
     }
 
-    /// The same in a codec, for as many as like to hear it.
+    /// The full mix without whispers, encoded at most once per frame and codec.
     pub(crate) fn coded(&mut self, coding: Coding) -> &[u8] {
         if !self.common.iter().any(|common| common.coding == coding) {
             let (encoder, octets) = (Encoder::new(coding), [0; CODED_MAX]);
@@ -208,15 +212,15 @@ fn clamped(sample: i32) -> i16 {
     i16::try_from(sample.clamp(i16::MIN.into(), i16::MAX.into())).unwrap_or_default()
 }
 
-/// Two notes that say that somebody has come, or gone.
+/// Two notes: rising for a join, falling for a leave.
 #[derive(Debug)]
 struct Chime {
     rises: bool,
-    /// The next sample.
+    /// Index of the next sample.
     at: u32,
 }
 
-/// Each lasts so many samples.
+/// Length of each note in samples.
 const NOTE: u32 = 960;
 
 impl Chime {
@@ -225,7 +229,7 @@ impl Chime {
         let turn = f64::from(self.at) / 8_000.0 * hertz * std::f64::consts::TAU;
         let fades = 1.0 - f64::from(self.at % NOTE) / f64::from(NOTE);
         self.at += 1;
-        #[expect(clippy::cast_possible_truncation, reason = "it is no more than 3,000")]
+        #[expect(clippy::cast_possible_truncation, reason = "the amplitude is at most 3,000")]
         let sample = (turn.sin() * 3_000.0 * fades) as i16;
         sample
     }
@@ -279,10 +283,10 @@ mod tests {
             rooms.go_on();
             heard
         };
-        // The first frames have the chime of who came.
+        // The first frames contain the join chime.
         let chime: Vec<i16> = (0..12).map(|_| heard(&mut |_| {})).collect();
         assert!(chime.iter().any(|sample| *sample != 0));
-        assert_eq!(heard(&mut |_| {}), 0, "nobody was there when it was said");
+        assert_eq!(heard(&mut |_| {}), 0, "a frame that arrived before the first join is dropped");
         let mut six = |rooms: &mut Rooms| (1..=6).for_each(|sample| rooms.hear_of(&hall(), 1, said(sample)));
         let first = heard(&mut six);
         let next: Vec<i16> = (0..4).map(|_| heard(&mut |_| {})).collect();
@@ -303,7 +307,7 @@ mod tests {
         };
         heard(&[7, 9]);
         (0..11).for_each(|_| assert_ne!(heard(&[]), 7));
-        // The first one is heard with the last of the chime.
+        // The first name starts in the last frame of the chime.
         assert_eq!([heard(&[]), heard(&[])], [9, 0]);
     }
 

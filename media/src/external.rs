@@ -1,4 +1,4 @@
-//! A wire: by it a program beside the session hears somebody, and speaks to him.
+//! The interface through which an external program, such as the fax process, exchanges media with one end of a session.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -8,31 +8,31 @@ use crate::processor::FRAME;
 /// 20 ms at 8 kHz.
 pub type Samples = [i16; FRAME];
 
-/// What was agreed for a fax that goes by T.38.
+/// Negotiated T.38 fax parameters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct T38 {
-    /// The fastest modem, in bits a second.
+    /// Maximum modem rate in bits per second.
     pub bit_rate: u16,
-    /// Datagrams repeat earlier packets up to this length, in octets.
+    /// Maximum datagram size in octets, which limits redundancy.
     pub datagram_max: u16,
 }
 
-/// The program's end of a wire. Media workers call it, so nothing here may wait or allocate.
+/// The external program's side of the link. Media workers call these methods, so they must not block or allocate.
 pub trait Speaks: Debug + Send + Sync {
-    /// Takes 20 ms of sound, and gives the next 20 ms; `None`: nothing is there yet.
+    /// Delivers 20 ms of received audio and returns the next 20 ms to send, or `None` if none is ready.
     fn pass(&self, heard: Samples) -> Option<Samples>;
 
-    /// 20 ms have passed in which datagrams took the place of sound.
+    /// Called every 20 ms while T.38 datagrams replace audio.
     fn tick(&self, agreed: T38);
 
-    /// Takes a datagram of the far party.
+    /// Delivers a datagram from the remote party.
     fn hear_datagram(&self, datagram: &[u8]);
 
-    /// Writes its next datagram into `out`, and gives the length.
+    /// Writes the next datagram to send into `out` and returns its length.
     fn next_datagram(&self, out: &mut [u8]) -> Option<usize>;
 }
 
-/// To one of these; a copy leads there too.
+/// A shared handle to an [`ExternalMedia`]. Clones compare equal.
 #[derive(Debug, Clone)]
 pub struct Wire(pub Arc<dyn Speaks>);
 

@@ -1,8 +1,8 @@
-//! G.711: a sample as one octet, by the A-law or the mu-law (ITU-T G.711).
+//! ITU-T G.711: A-law and mu-law companding, one octet per sample.
 
 use crate::plan::Codec;
 
-/// One of the two laws.
+/// The companding law.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Law {
     /// `PCMA`.
@@ -11,14 +11,14 @@ pub enum Law {
     Mu,
 }
 
-/// The last value of each A-law segment, of 13 bits.
+/// The upper bound of each A-law segment, as a 13-bit value.
 const SEGMENTS: [i32; 8] = [0x1f, 0x3f, 0x7f, 0xff, 0x1ff, 0x3ff, 0x7ff, 0xfff];
-/// What is added before the mu-law takes the logarithm.
+/// The bias that mu-law adds before compression.
 const BIAS: i32 = 132;
 const CLIP: i32 = 32_635;
 
 impl Law {
-    /// The law of a codec, if it has one.
+    /// The law of a codec, or `None` if the codec is not G.711.
     pub fn of(codec: &Codec) -> Option<Law> {
         let is_plain = codec.clock_rate == 8000 && codec.channels == 1;
         match codec.name.to_ascii_uppercase().as_str() {
@@ -28,7 +28,7 @@ impl Law {
         }
     }
 
-    /// The sample of an octet.
+    /// Decodes one octet.
     pub fn decode(self, octet: u8) -> i16 {
         let sample = match self {
             Law::A => {
@@ -46,7 +46,7 @@ impl Law {
         i16::try_from(sample).unwrap_or(if sample < 0 { i16::MIN } else { i16::MAX })
     }
 
-    /// The octet of a sample.
+    /// Encodes one sample.
     pub fn encode(self, sample: i16) -> u8 {
         let sample = i32::from(sample);
         let octet = match self {
@@ -59,7 +59,7 @@ impl Law {
             }
             Law::Mu => {
                 let magnitude = sample.abs().min(CLIP) + BIAS;
-                // The highest bit of a magnitude is 7 to 14.
+                // The highest set bit of the magnitude is bit 7 to 14.
                 let segment = 24_i32.saturating_sub(i32::try_from(magnitude.leading_zeros()).unwrap_or(24));
                 let sign = if sample < 0 { 0x80 } else { 0 };
                 !(sign | (segment << 4) | ((magnitude >> (segment + 3)) & 0x0f))

@@ -1,5 +1,5 @@
-//! ICE-lite (RFC 8445 section 2.5): a browser checks by which of its ways it reaches us, and is answered. Its media comes and goes by the way
-//! that it chose last, and by no other.
+//! ICE-lite (RFC 8445 section 2.5): Tandem answers a browser's connectivity checks. Media is exchanged only with the
+//! address that the browser nominated last.
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -8,7 +8,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use is::stun::{StunMessage, TransId};
 use sha1::Sha1;
 
-/// By which an end is found, as our session description has them.
+/// The ICE credentials of one end, as advertised in SDP.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
     /// `a=ice-ufrag`
@@ -23,21 +23,21 @@ impl fmt::Debug for Credentials {
     }
 }
 
-/// A check of somebody who knows them.
+/// The result of an authenticated connectivity check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Checked {
-    /// This is the way that he chose.
+    /// The check nominates this candidate pair (USE-CANDIDATE).
     pub(crate) is_chosen: bool,
-    /// So many octets long is the answer.
+    /// Length of the response in octets.
     pub(crate) len: usize,
 }
 
-/// Whether a datagram is a check, by its first octet (RFC 7983).
+/// Whether a datagram is STUN, judged by its first octet (RFC 7983).
 pub fn is_check(datagram: &[u8]) -> bool {
     matches!(datagram.first(), Some(0..=3))
 }
 
-/// Writes the answer to a check into `out`. `None`: it is none, or a stranger's.
+/// Writes the response to a connectivity check into `out`. Returns `None` if it is malformed or fails authentication.
 pub(crate) fn answer(ours: &Credentials, from: SocketAddr, check: &[u8], out: &mut [u8]) -> Option<Checked> {
     let check = StunMessage::parse(check).ok().filter(StunMessage::is_binding_request)?;
     let (ufrag, _) = check.split_username()?;
@@ -50,7 +50,7 @@ pub(crate) fn answer(ours: &Credentials, from: SocketAddr, check: &[u8], out: &m
     Some(Checked { is_chosen: check.use_candidate(), len })
 }
 
-/// A check, as a browser sends it that has chosen this way: `theirs` is what the other side says of itself.
+/// Builds a nominating connectivity check, as a browser sends it. `theirs` holds the credentials of the recipient.
 pub fn check(theirs: &Credentials, own_ufrag: &str) -> Vec<u8> {
     const CONTROLLING: u64 = 1;
     const PRIORITY: u32 = 1 << 30;

@@ -1,64 +1,66 @@
-//! Symmetric RTP (RFC 4961): learning where a far party really is, from where its packets come (RFC 7362).
+//! Symmetric RTP (RFC 4961) and latching (RFC 7362): learns the address of a party behind NAT from the source of its
+//! packets.
 //!
 //! Rules, in order:
-//! 1. Not symmetric: packets of the described host are taken, and we send to the described address.
-//! 2. Two hosts are *known*: the described one, and the one from which the phone signals. What comes from there is believed at once,
-//!    also in place of a stranger's.
-//! 3. A stranger is believed when nothing was ever heard, nothing came from a known host for [`STRANGER_US`], and it has since
-//!    sent a real stream, [`ROW_LEN`] packets in a row within [`ROW_US`]: some translators send sound by another address than
-//!    signalling.
-//! 4. Once learned, packets from elsewhere are strays, except: the very address that signalling described always wins;
-//!    a packet that carries the same stream on (SSRC and next sequence) is believed after a short silence (the
-//!    translator changed its port); any other valid packet of a known host is believed after a long one.
-//! 5. A new description forgets what was learned.
+//! 1. Without symmetric RTP, packets are accepted from the SDP host and sent to the SDP address.
+//! 2. Two hosts are *known*: the SDP host and the SIP source host. Their packets are accepted at once, and replace a
+//!    latch on an unknown host.
+//! 3. An unknown host is accepted only if no address is latched yet, no known host has sent anything for
+//!    [`UNKNOWN_HOST_US`], and it then passes probation: [`PROBATION_PACKETS`] packets in sequence within
+//!    [`PROBATION_US`]. Some NATs use different public addresses for media and signalling.
+//! 4. After latching, packets from other addresses are strays, with three exceptions. The exact SDP address always
+//!    wins. A packet that continues the stream (same SSRC, next sequence number) is accepted after a short silence,
+//!    because the NAT may have changed the port. Any other valid packet from a known host is accepted after a long
+//!    silence.
+//! 5. A new SDP address resets the latch.
 //!
-//! A party that checks its ways (ICE) is believed at the one that it [chose](Latch::choose), and nowhere else.
+//! With ICE, packets are accepted only from the [nominated](Latch::nominate) address.
 //!
-//! So an outsider who sprays packets at our ports can neither cut into a talking party nor redirect it, nor take the place of one that is
-//! silent.
+//! An attacker who sprays packets at the RTP ports therefore cannot inject audio into an active stream, redirect it, or
+//! replace a party that has gone silent.
 //!
-//! Not kept out: one who sends a whole row to the port of a party that was never heard. He hears the call until sound
-//! comes from a known host.
+//! Not prevented: an attacker who passes probation on the port of a party that has never sent anything. That attacker
+//! receives the call's audio until a known host sends RTP.
 
 use std::net::{IpAddr, SocketAddr};
 
 use crate::packet::Header;
 
-/// Silence after which the same stream may come from a new address.
+/// Silence after which the same stream may move to a new address (NAT rebinding).
 pub const REBIND_US: u64 = 200_000;
-/// Silence after which any valid stream of a known host may.
+/// Silence after which any valid stream from a known host is accepted.
 pub const RELEARN_US: u64 = 2_000_000;
-/// So long nothing came from a known host before a stranger is believed.
+/// How long known hosts must be silent before an unknown host is considered.
 pub const STRANGER_US: u64 = 3_000_000;
-/// Packets in a row that make a stranger's stream. A phone that sends every 60 ms sends 16 a second; an outsider who
-/// sprays at every port of a node sends one or two to each.
+/// Packets in sequence that an unknown host must send. A phone with a ptime of 60 ms sends 16 per second; an attacker
+/// who sprays all ports of a node sends one or two to each.
 pub const ROW_LEN: u8 = 12;
-/// A stranger's row is complete within this time, and keeps other strangers out for so long.
+/// Time limit for passing probation. Other unknown hosts are ignored meanwhile.
 pub const ROW_US: u64 = 1_000_000;
-/// Packets may be lost or swapped within a row, if their numbers are no further apart than this.
+/// The largest sequence number step that probation tolerates, to allow for loss and reordering.
 const STEP_MAX: u16 = 3;
 
-/// Where one end's far party is described to be and where it was seen.
+/// The signalled and the learned address of one end's remote party.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Latch {
     told: Told,
-    /// Since when nobody was heard.
+    /// When the latch was reset or a known host last sent RTCP.
     since_us: u64,
     learned: Option<Learned>,
-    /// What a stranger sends while nobody else is heard.
+    /// The unknown host that is on probation while no address is latched.
     row: Option<Row>,
 }
 
-/// What signalling says of a far party.
+/// The properties of a remote party that are known from signalling.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Told {
-    /// Where its session description says that it receives.
+    /// The RTP address in its SDP.
     pub described: Option<SocketAddr>,
-    /// The host from which it signals.
+    /// Its SIP source host.
     pub signals_from: Option<IpAddr>,
-    /// It is sent to where its packets come from.
+    /// Send RTP to the source address of its packets.
     pub symmetric: bool,
-    /// It proves by which way it is reached.
+    /// The party uses ICE.
     pub checks: bool,
 }
 
@@ -68,19 +70,20 @@ struct Learned {
     last_us: u64,
 }
 
-/// Packets of one stranger's stream.
+/// The progress of an unknown host's stream through probation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Row {
     address: SocketAddr,
     ssrc: u32,
     since_us: u64,
-    /// The highest number so far.
+    /// The highest sequence number so far.
     sequence: u16,
     len: u8,
 }
 
 impl Latch {
-    /// What signalling says now. Only a changed description forgets what was learned: a hold or a refresh does not.
+    /// Updates the signalled properties. A change of SDP address or mode resets the latch; hold and session refresh do
+    /// not.
     pub fn describe(&mut self, now_us: u64, told: Told) {
         let is_same = self.told.described == told.described && self.told.symmetric == told.symmetric;
         if !is_same || self.told.checks != told.checks {
@@ -89,8 +92,8 @@ impl Latch {
         self.told = told;
     }
 
-    /// Whether a valid packet from `from` is the far party's, and if so remembers it. `continues` is asked only when
-    /// it matters: does the packet carry the current stream on?
+    /// Decides whether a valid packet from `from` belongs to the remote party, and if so latches onto that address.
+    /// `continues` is called only when needed, and reports whether the packet continues the current stream.
     pub fn accept(
         &mut self,
         now_us: u64,
@@ -105,12 +108,12 @@ impl Latch {
         believed
     }
 
-    /// The far party has proved that it is there, and wants to be sent to.
+    /// Latches onto the address of an authenticated ICE check.
     pub fn choose(&mut self, now_us: u64, address: SocketAddr) {
         self.learned = Some(Learned { address, last_us: now_us });
     }
 
-    /// Where to send.
+    /// The address to send to.
     pub fn target(&self) -> Option<SocketAddr> {
         match self.learned {
             Some(learned) if self.told.symmetric => Some(learned.address),
@@ -118,18 +121,18 @@ impl Latch {
         }
     }
 
-    /// Where the far party was seen last.
+    /// The latched address, if any.
     pub fn seen(&self) -> Option<SocketAddr> {
         self.learned.map(|learned| learned.address)
     }
 
-    /// Whether signalling speaks for this host. Where it names none, any may be the one.
+    /// Whether this is the SDP host or the SIP source host. If neither is known, every host qualifies.
     pub fn is_known(&self, host: IpAddr) -> bool {
         let hosts = [self.told.described.map(|address| address.ip()), self.told.signals_from];
         hosts == [None, None] || hosts.contains(&Some(host))
     }
 
-    /// A known host was heard otherwise: it is there, and no stranger takes its place.
+    /// Records RTCP from a known host, which restarts the wait before an unknown host is considered.
     pub fn is_there(&mut self, now_us: u64) {
         self.since_us = now_us;
     }
@@ -163,7 +166,7 @@ impl Latch {
             return false;
         }
         match self.row.as_mut().filter(|row| now_us.saturating_sub(row.since_us) < ROW_US) {
-            // Else a spray would break the row of a phone again and again.
+            // Ignore other hosts, or sprayed packets would keep resetting a real phone's probation.
             Some(row) if row.address != from => false,
             Some(row) => row.grow(header),
             None => {
@@ -179,8 +182,8 @@ impl Row {
         Self { address, ssrc: header.ssrc, since_us, sequence: header.sequence, len: 1 }
     }
 
-    /// Whether the row is complete with this packet. A late or doubled one makes it no longer; one that does not fit
-    /// begins it anew, yet wins no time.
+    /// Counts a packet and returns whether probation is passed. Late and duplicate packets do not count. A packet out
+    /// of sequence restarts the count but not the time limit.
     fn grow(&mut self, header: Header) -> bool {
         let ahead = header.sequence.wrapping_sub(self.sequence);
         let is_late = ahead.wrapping_neg() <= STEP_MAX;
@@ -215,16 +218,16 @@ mod tests {
         Header { marker: false, payload_type: 8, sequence, timestamp: 0, ssrc }
     }
 
-    /// Which of a stranger's packets is believed first, when one comes every `step_us` from `start_us` on.
+    /// Sends packets from an unknown host every `step_us` from `start_us`. Returns the index of the first accepted one.
     fn believed(latch: &mut Latch, start_us: u64, step_us: u64, sequences: &[u16]) -> Option<usize> {
         let mut times = (0..).map(|number| start_us + number * step_us);
         sequences.iter().position(|sequence| {
-            let now_us = times.next().expect("time goes on");
+            let now_us = times.next().expect("the iterator is endless");
             latch.accept(now_us, address("192.0.2.66:5"), packet(1, *sequence), || true)
         })
     }
 
-    /// Of a phone behind the translator 192.0.2.7.
+    /// A latch for a phone behind the NAT 192.0.2.7.
     fn symmetric(remote: &str) -> Latch {
         let mut latch = Latch::default();
         latch.describe(0, told(remote, true));
@@ -252,7 +255,7 @@ mod tests {
         assert_eq!(latch.target(), Some(address("10.0.0.1:4000")));
         assert!(
             !latch.accept(0, address("192.0.2.66:5"), packet(1, 1), || true),
-            "he was first, and is nobody"
+            "an unknown host is rejected even if it sends first"
         );
         assert!(latch.accept(0, address("192.0.2.7:61000"), packet(1, 1), || false));
         assert!(!latch.accept(20_000, address("192.0.2.66:5"), packet(1, 1), || false));
@@ -265,7 +268,7 @@ mod tests {
         let mut latch = symmetric("10.0.0.1:4000");
         assert_eq!(believed(&mut latch, STRANGER_US - 240_000, 20_000, &row), None);
         latch.is_there(1_000_000);
-        assert_eq!(believed(&mut latch, STRANGER_US, 20_000, &row), None, "reports came from a known host");
+        assert_eq!(believed(&mut latch, STRANGER_US, 20_000, &row), None, "a known host sent RTCP");
         let late_us = STRANGER_US + 1_000_000;
         assert_eq!(believed(&mut latch, late_us, 20_000, &row), Some(11));
         assert!(latch.accept(late_us + 300_000, address("192.0.2.7:61000"), packet(2, 1), || false));
@@ -285,7 +288,7 @@ mod tests {
         assert_eq!(
             believed(&mut latch, STRANGER_US, 1_000, &scattered),
             None,
-            "it counts for all ports at once"
+            "the sprayer uses one sequence counter for all ports"
         );
     }
 
@@ -309,7 +312,7 @@ mod tests {
             }
             latch.accept(now_us + 1, address("192.0.2.66:5"), packet(1, *number), || true)
         });
-        assert!(believed.is_some_and(|number| number < 40), "{believed:?}");
+        assert!(believed.is_some_and(|number| number < 40), "the stream is accepted within 40 packets");
     }
 
     #[test]
@@ -324,7 +327,7 @@ mod tests {
         }
         assert!(
             latch.accept(3_600_000_000, address("192.0.2.7:2"), packet(1, 1), || false),
-            "it is heard again itself"
+            "the known host is accepted again"
         );
     }
 

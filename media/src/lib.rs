@@ -1,13 +1,14 @@
-//! Media machines: RTP and RTCP without sockets, clocks or threads.
+//! RTP and RTCP state machines, without sockets, clocks or threads.
 //!
-//! A [`plan::MediaPlan`] says which ends of a session exist and which end is heard by which; a [`relay::Relay`] carries
-//! it out, one packet at a time. Each end's incoming stream is validated and counted ([`stream::IncomingStream`]); each
-//! end's outgoing stream has an SSRC, sequence and timestamp of our own ([`stream::OutgoingStream`]), so a receiver never
-//! notices that its source was replaced. [Nodes](node) play, record and hear digits, and [rooms](room) bring sessions together. RTCP ends at each leg ([`rtcp`]). [`quality`] makes figures for the call detail
-//! record of the counters.
+//! A [`plan::MediaPlan`] lists the ends of a session (one per media stream and remote party) and the links between
+//! them. A [`relay::Relay`] executes the plan one packet at a time. Each end's incoming stream is validated and counted
+//! ([`stream::IncomingStream`]). Each outgoing stream has its own SSRC, sequence numbers and timestamps
+//! ([`stream::OutgoingStream`]), so a receiver never notices a change of source. [Processors](processor) play prompts,
+//! record, transcode and detect DTMF; [conferences](conference) mix audio across sessions. RTCP terminates at each leg
+//! ([`rtcp`]). [`quality`] derives the CDR's quality metrics from the counters.
 //!
-//! The crate never knows what time it is, which socket a packet came from, or who the parties are: time (microseconds of
-//! any monotonic clock), addresses and random seeds are arguments. Packets are handled without allocation or locks.
+//! The crate knows nothing about sockets or the identity of the parties. Time (microseconds of any monotonic clock),
+//! addresses and random seeds are arguments. Packets are relayed without allocation or locks.
 //!
 //! Start reading at [`plan`], then [`relay`].
 

@@ -5,7 +5,7 @@ use rtp_rs::RtpReader;
 /// Length of the fixed header in octets.
 pub const HEADER_LEN: usize = 12;
 
-/// The fields of the fixed header that a relay looks at or writes.
+/// The fields of the fixed header that the relay reads or rewrites.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
     /// Start of a talk spurt, in audio.
@@ -20,8 +20,8 @@ pub struct Header {
     pub ssrc: u32,
 }
 
-/// Reads the header of a packet and checks that contributing sources, extension and padding lie within it.
-/// `None` for anything that is not a whole RTP packet of version 2.
+/// Parses the header and checks that the CSRC list, extension and padding fit in the packet. Returns `None` for
+/// anything but a complete RTP version 2 packet.
 pub fn read(packet: &[u8]) -> Option<Header> {
     let reader = RtpReader::new(packet).ok()?;
     Some(Header {
@@ -33,13 +33,13 @@ pub fn read(packet: &[u8]) -> Option<Header> {
     })
 }
 
-/// What a packet carries behind its headers, without padding.
+/// The payload of a packet, without headers and padding.
 pub fn payload(packet: &[u8]) -> &[u8] {
     RtpReader::new(packet).map(|reader| reader.payload()).unwrap_or_default()
 }
 
-/// Writes a header over that of a packet; version, padding, extension and contributing sources stay as they are. A
-/// packet shorter than a header is left alone.
+/// Overwrites a packet's header, keeping version, padding, extension and CSRC list. A packet shorter than a header is
+/// left unchanged.
 pub fn write(header: Header, packet: &mut [u8]) {
     let Some(fixed) = packet.first_chunk_mut::<HEADER_LEN>() else { return };
     let [s0, s1] = header.sequence.to_be_bytes();
@@ -49,12 +49,12 @@ pub fn write(header: Header, packet: &mut [u8]) {
     *fixed = [fixed[0], second, s0, s1, t0, t1, t2, t3, i0, i1, i2, i3];
 }
 
-/// On a port where more comes than media, whether this is media by its first octet (RFC 7983).
+/// Whether a datagram on a multiplexed port is RTP or RTCP, judged by its first octet (RFC 7983).
 pub fn is_media(datagram: &[u8]) -> bool {
     matches!(datagram.first(), Some(first) if first >> 6 == 2)
 }
 
-/// On a port that carries both, whether a datagram is RTCP (RFC 5761 section 4: packet types 192 to 223).
+/// Whether a datagram on an `rtcp-mux` port is RTCP (RFC 5761 section 4: packet types 192 to 223).
 pub fn is_rtcp(packet: &[u8]) -> bool {
     matches!(packet, [first, kind, ..] if first >> 6 == 2 && (192..=223).contains(kind))
 }

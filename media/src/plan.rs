@@ -1,211 +1,211 @@
-//! The media plan: a graph of ends and links, made by the call machine and carried out by a relay.
+//! The media plan: a graph of ends and links, built by the call state machine and executed by a relay.
 //!
-//! An end is one transport address pair of ours that faces one far party. A link says that what one end receives is sent
-//! to another. A two-party call has two ends and two links. What makes or takes sound inside of the session is a
-//! [node](NodePlan), which names the ends that it speaks to or hears.
+//! An end is a local RTP/RTCP port pair that faces one remote party. A link forwards the media received at one end to
+//! another. A two-party call has two ends and two links. A [processor](ProcessorPlan) generates or consumes audio
+//! inside the session, and names the ends that it works on.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use crate::external::{T38, Wire};
 
-/// One end of a session: the index that the session gave it when its ports were opened, counted from 0.
+/// The index of an end in its session, assigned from 0 when its ports are opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EndId(pub u32);
 
 impl EndId {
-    /// No end: the others in a room.
+    /// A pseudo-end that stands for the other participants of a conference.
     pub const ROOM: EndId = EndId(u32::MAX - 1);
 }
 
-/// What is to be done with the media of one session, in full: a plan replaces the one before it.
+/// The complete media configuration of one session. Each plan replaces the previous one.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct MediaPlan {
-    /// The ends that take part; an end that the session has and the plan leaves out neither receives nor is sent to.
+    /// The active ends. An end that the plan omits neither receives nor sends.
     pub ends: Vec<EndPlan>,
-    /// Who is heard by whom. A sink has one source: of several links to one end the last counts. A source may have
-    /// several sinks.
+    /// Forwarding between ends. A source may have several sinks. A sink has one source: the last link to it wins.
     pub links: Vec<Link>,
-    /// What speaks, listens and records here. An end that one speaks to has no link, but for digits.
+    /// The audio processors. An end that gets its audio from a processor has no incoming link, except to relay DTMF.
     pub nodes: Vec<NodePlan>,
-    /// Report it when no end at all has sent media for the configured time. Off while a call is held or not answered.
+    /// Report a media timeout when no end has sent media for the configured time. Off before answer and on hold.
     pub watch_silence: bool,
-    /// Streams that have sent nothing yet begin with this [sequence number](crate::stream::first_sequence), not with a random one.
+    /// Streams that have not sent yet start at this [sequence number](crate::stream::first_sequence) instead of a
+    /// random one.
     pub first_sequence: Option<u16>,
 }
 
-/// What passes at an end.
+/// The kind of media that an end carries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Carries {
-    /// Sound, by which a call is judged: how good it is, and whether its party is there.
+    /// Audio. Only audio counts for call quality and for per-end media timeouts.
     #[default]
     Sound,
-    /// Pictures or text beside it, as RTP.
+    /// Video or text over RTP, in addition to the audio.
     Beside,
-    /// Datagrams that are passed as they are: fax (T.38 by UDPTL).
+    /// Datagrams that are relayed unchanged: T.38 fax over UDPTL.
     Datagrams,
 }
 
-/// What signalling has agreed with the far party of one end.
+/// The negotiated parameters of one end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndPlan {
-    /// Which end this is.
+    /// The end that these parameters apply to.
     pub end: EndId,
-    /// What passes there.
+    /// The kind of media.
     pub carries: Carries,
-    /// Where the far party's session description says that it receives RTP; `None` before it is known.
+    /// The RTP address in the remote party's SDP; `None` until it is known.
     pub remote: Option<SocketAddr>,
-    /// The host from which it signals: its packets may come from there, where a translator changes its address.
+    /// The remote party's SIP source host. Behind NAT, its RTP may come from there.
     pub signals_from: Option<IpAddr>,
-    /// Where it receives RTCP, if it said so (`a=rtcp`, RFC 3605); otherwise RTP's port plus one.
+    /// The RTCP address from `a=rtcp` (RFC 3605). Defaults to the RTP port plus one.
     pub remote_rtcp: Option<SocketAddr>,
-    /// RTCP comes and goes on the RTP port (`a=rtcp-mux`, RFC 5761).
+    /// RTCP shares the RTP port (`a=rtcp-mux`, RFC 5761).
     pub rtcp_mux: bool,
-    /// Send to where packets come from (RFC 4961) instead of to `remote`; right for every phone that may sit behind a
-    /// network address translator. Without it only packets from `remote`'s host are taken.
+    /// Symmetric RTP (RFC 4961): send to the source of received packets instead of to `remote`. Use it for every phone
+    /// that may be behind NAT. Without it, only packets from `remote`'s host are accepted.
     pub symmetric: bool,
-    /// The far party may send: what it sends is taken. False for `recvonly` and `inactive` as seen by it.
+    /// Accept media from the remote party. False if its direction is `recvonly` or `inactive`.
     pub may_send: bool,
-    /// The far party may receive: it is sent to. False for `sendonly` and `inactive` as seen by it.
+    /// Send media to the remote party. False if its direction is `sendonly` or `inactive`.
     pub may_receive: bool,
-    /// The payload type numbers agreed on this leg; empty means that numbers pass unchanged.
+    /// The payload types negotiated on this leg. If empty, payload type numbers are relayed unchanged.
     pub payloads: Vec<PayloadType>,
-    /// Of this payload type are the keys (RFC 4733) that it presses, which are told beside passing on. No node has to hear them for that.
+    /// DTMF events (RFC 4733) with this payload type are reported as well as relayed. This needs no processor.
     pub keys: Option<u8>,
-    /// What passes here is encrypted.
+    /// SRTP keys, if the media is encrypted.
     pub srtp: Option<crate::srtp::Keys>,
-    /// The far party checks by which way it reaches us, and is sent to by that one: `remote` says nothing.
+    /// Local ICE credentials, if the remote party uses ICE. Media then goes to the nominated address, not to `remote`.
     pub ice: Option<crate::ice::Credentials>,
     /// Set after a takeover: while no RTP passes in either direction, the party is sent silence in this payload type.
     /// A phone that sends to the source of the last packet may still be sending to the call's previous owner.
     pub keepalive: Option<PayloadType>,
 }
 
-/// A payload type number of one leg and the codec that it stands for there (RFC 8866 `a=rtpmap`).
+/// A payload type number on one leg and the codec that it maps to (RFC 8866 `a=rtpmap`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PayloadType {
     /// 0 to 127.
     pub number: u8,
-    /// What the number stands for.
+    /// The codec.
     pub codec: Codec,
 }
 
-/// A codec as two legs must agree on it. Format parameters are not compared: offer and answer have settled them.
+/// A codec, as compared between legs. Format parameters are ignored, because offer/answer has settled them.
 #[derive(Debug, Clone)]
 pub struct Codec {
-    /// The encoding name, such as `PCMA`, `opus`, `telephone-event`; compared without case.
+    /// The encoding name, such as `PCMA`, `opus` or `telephone-event`. Case-insensitive.
     pub name: String,
     /// Clock rate in Hz, 8000 for most telephone codecs.
     pub clock_rate: u32,
-    /// Number of channels; 1 where the description has none.
+    /// Number of channels; 1 if the SDP gives none.
     pub channels: u8,
 }
 
-/// What makes or takes sound inside of the session. It needs the [payload types](EndPlan::payloads) of its ends.
+/// A processor that generates or consumes audio in the session. Its ends need [payload types](EndPlan::payloads).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodePlan {
-    /// Speaks to an end all the time: a clip, and silence where there is none.
+    /// Sends audio to an end continuously: a clip, or silence if there is none.
     Player {
-        /// Who hears it.
+        /// The end that receives the audio.
         to: EndId,
-        /// What.
+        /// The clip to play.
         clip: Option<Clip>,
     },
-    /// Hears which digits the far party presses.
+    /// Detects DTMF, as RFC 4733 events or in-band tones.
     Digits {
-        /// Whose.
+        /// The end to listen to.
         of: EndId,
     },
-    /// Says to one end what it hears at another, in a codec of that one's. Digits pass by their link.
+    /// Decodes one end's audio and encodes it in another end's codec. DTMF events are relayed by a link.
     Transcoder {
-        /// Who speaks.
+        /// The source.
         from: EndId,
-        /// Who hears him.
+        /// The sink.
         to: EndId,
     },
-    /// The far party takes part in a [room](crate::conference), with those of other sessions.
+    /// Joins the remote party to a [conference](crate::conference), which spans sessions.
     Seat {
-        /// Who.
+        /// The participant's end.
         end: EndId,
-        /// Where.
+        /// The conference to join.
         room: RoomId,
-        /// Who hears him.
+        /// The participants who hear this one.
         says: Says,
-        /// Whom he hears. Where that is nobody, links may say it.
+        /// The audio that this participant receives. With `Nothing`, a link may supply its audio instead.
         hears: Hears,
-        /// All hear when he comes and goes.
+        /// Play a chime to the conference when this participant joins or leaves.
         chimes: bool,
-        /// And what he is called, when he comes.
+        /// A recorded name to announce on joining.
         name: Option<Sound>,
     },
-    /// Records two who talk.
+    /// Records both sides of a call in stereo.
     Conversation {
-        /// Them: who is heard in the left channel, and who in the right one. [`EndId::ROOM`] is all whom somebody hears in a room.
+        /// The ends for the left and the right channel. [`EndId::CONFERENCE`] is the mix that a participant hears.
         of: [EndId; 2],
-        /// Names the recording.
+        /// The recording's ID.
         recording: u128,
     },
-    /// A program beside the session speaks to the far party, and hears it.
+    /// Exchanges the remote party's media with an external program.
     Wired {
-        /// Who.
+        /// The remote party's end.
         end: EndId,
-        /// By this. Who makes the plan leaves it out, who hands it to the session puts it in.
+        /// The link to the program. The plan's author leaves it `None`; the code that applies the plan fills it in.
         wire: Option<Wire>,
-        /// Datagrams pass instead of sound.
+        /// If set, T.38 datagrams replace audio.
         t38: Option<T38>,
     },
-    /// Records what the far party says.
+    /// Records the audio from one remote party.
     Recorder {
-        /// Who speaks.
+        /// The end to record.
         of: EndId,
-        /// Names the recording.
+        /// The recording's ID.
         recording: u128,
     },
 }
 
-/// Names a room.
+/// Identifies a conference.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RoomId(pub Arc<str>);
 
-/// Who in a room hears somebody.
+/// The audience of a conference participant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Says {
-    /// Nobody.
+    /// The participant is muted.
     Nothing,
-    /// Everybody.
+    /// All participants.
     All,
-    /// Those who hear what is whispered.
+    /// Only participants who hear whispers.
     Aside,
 }
 
-/// Whom somebody hears in a room, beside himself.
+/// The part of a conference that a participant hears. Its own audio is never included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Hears {
-    /// Nobody.
+    /// No conference audio.
     Nothing,
-    /// Everybody who speaks to all.
+    /// All audio except whispers.
     All,
-    /// And what is whispered.
+    /// All audio, including whispers.
     Asides,
 }
 
-/// Sounds, one after the other.
+/// A sequence of audio segments to play.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Clip {
-    /// A clip of another id begins anew; one of the same goes on.
+    /// A new ID restarts playback; the same ID continues it.
     pub id: u32,
-    /// What is heard.
+    /// The segments, in order.
     pub sounds: Vec<Sound>,
-    /// Over and over.
+    /// Play in a loop.
     pub repeats: bool,
 }
 
-/// One sound. Who makes the plan knows its name, who hands it to the session puts the samples in.
+/// One audio file of a clip. The plan's author sets the name; the code that applies the plan fills in the samples.
 #[derive(Debug, Clone, Eq, Default)]
 pub struct Sound {
-    /// By which it is found.
+    /// The name by which the samples are looked up.
     pub name: String,
-    /// At 8 kHz. `None` is as good as an empty one.
+    /// Samples at 8 kHz. `None` is treated as empty.
     pub samples: Option<Arc<[i16]>>,
 }
 
@@ -215,7 +215,7 @@ impl PartialEq for Sound {
     }
 }
 
-/// What `from` receives is sent to `to`.
+/// Forwards the media received at `from` to `to`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Link {
     /// The source.
@@ -225,7 +225,7 @@ pub struct Link {
 }
 
 impl MediaPlan {
-    /// Two parties who hear each other.
+    /// A two-way bridge between two ends.
     pub fn bridge(a: EndPlan, b: EndPlan) -> Self {
         let links = vec![Link { from: a.end, to: b.end }, Link { from: b.end, to: a.end }];
         Self { ends: vec![a, b], links, watch_silence: true, ..Self::default() }
@@ -236,7 +236,7 @@ impl MediaPlan {
         self.ends.iter().find(|plan| plan.end == end)
     }
 
-    /// This end hears a clip, and nothing else.
+    /// Plays a clip to an end in place of any other audio.
     pub fn speak_to(&mut self, end: EndId, clip: Clip) {
         self.unlink(end);
         for node in &mut self.nodes {
@@ -249,13 +249,13 @@ impl MediaPlan {
         self.nodes.push(NodePlan::Player { to: end, clip: Some(clip) });
     }
 
-    /// This end hears no other one directly.
+    /// Removes the links and transcoders that feed an end.
     pub fn unlink(&mut self, end: EndId) {
         self.links.retain(|link| link.to != end);
         self.nodes.retain(|node| !matches!(node, NodePlan::Transcoder { to, .. } if *to == end));
     }
 
-    /// The same with silence in place of all clips.
+    /// Replaces all clips with silence.
     #[must_use]
     pub fn without_clips(mut self) -> Self {
         for node in &mut self.nodes {
@@ -266,7 +266,7 @@ impl MediaPlan {
         self
     }
 
-    /// The sounds that its clips name.
+    /// The audio segments of all clips and recorded names.
     pub fn sounds_mut(&mut self) -> impl Iterator<Item = &mut Sound> {
         self.nodes.iter_mut().flat_map(|node| match node {
             NodePlan::Player { clip: Some(clip), .. } => &mut clip.sounds[..],
@@ -275,7 +275,7 @@ impl MediaPlan {
         })
     }
 
-    /// Whom `sink` hears.
+    /// The end that is linked to `sink`.
     pub fn source_of(&self, sink: EndId) -> Option<EndId> {
         self.links.iter().rev().find(|link| link.to == sink).map(|link| link.from)
     }
@@ -304,14 +304,14 @@ impl EndPlan {
 }
 
 impl PayloadType {
-    /// A single-channel codec under a number.
+    /// A payload type for a mono codec.
     pub fn new(number: u8, name: &str, clock_rate: u32) -> Self {
         Self { number, codec: Codec { name: name.to_owned(), clock_rate, channels: 1 } }
     }
 }
 
 impl Codec {
-    /// RFC 4733 named events.
+    /// Whether this is `telephone-event` (RFC 4733).
     pub fn is_event(&self) -> bool {
         self.name.eq_ignore_ascii_case("telephone-event")
     }

@@ -1,5 +1,5 @@
-//! Nodes: what makes or takes sound inside of a session. One more kind is a file in `node/`, a variant of
-//! [`NodePlan`](crate::plan::NodePlan) and a line in [`new`].
+//! Processors generate or consume audio inside a session. To add one, add a file in `processor/`, a variant of
+//! [`ProcessorPlan`] and a match arm in [`new`].
 
 mod call_recorder;
 mod dtmf;
@@ -21,88 +21,88 @@ use crate::plan::{EndId, NodePlan};
 
 /// Samples in a frame of 20 ms.
 pub const FRAME: usize = 160;
-/// How long a frame lasts.
+/// Duration of a frame.
 pub const FRAME_US: u64 = 20_000;
 
-/// What a node tells the call.
+/// An event that a processor reports to the call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// The far party pressed 0 to 9, `*`, `#` or A to D.
+    /// The remote party sent a DTMF digit: 0 to 9, `*`, `#` or A to D.
     Digit(EndId, char),
-    /// All of this clip was played.
+    /// The clip with this ID has finished playing.
     Played(u32),
     /// After a takeover, the party at this end sends no RTP in spite of the keep-alives.
     Unheard(EndId),
-    /// More of a recording.
+    /// The next chunk of a recording.
     Recorded {
-        /// Which.
+        /// The recording's ID.
         recording: u128,
-        /// Mu-law octets, 8,000 for each second, or twice as many of a conversation: one of each party in turn.
+        /// Mu-law audio: 8,000 octets per second, or twice that, interleaved, for a stereo call recording.
         sound: Vec<u8>,
-        /// Nothing more follows.
+        /// This is the final chunk.
         is_last: bool,
     },
 }
 
-/// A packet of a far party, as nodes hear it.
+/// A received RTP packet, decoded for the processors.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Heard<'a> {
     pub(crate) end: EndId,
-    /// Its timestamp, as if its clock counted samples.
+    /// The RTP timestamp, converted to 8 kHz samples.
     pub(crate) time: u32,
     pub(crate) payload: &'a [u8],
-    /// The sound in it.
+    /// The decoded audio.
     pub(crate) samples: &'a [i16],
     pub(crate) kind: HeardKind,
 }
 
-/// What its payload type stands for.
+/// The kind of payload in a packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum HeardKind {
     Sound,
-    /// RFC 4733. A far party that has agreed to these presses no tones.
+    /// RFC 4733. A party that has negotiated these events sends no in-band tones.
     TelephoneEvent,
     Other,
 }
 
-/// Sound for an end.
+/// 20 ms of audio to send to an end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Frame {
     pub(crate) to: EndId,
-    /// Counts the frames of its node.
+    /// The processor's frame counter.
     pub(crate) number: u32,
     pub(crate) samples: [i16; FRAME],
 }
 
-/// What nodes have in common.
+/// The interface of all processors.
 pub(crate) trait Node: Debug + Send {
-    /// Goes on by another plan; false if that is of another node.
+    /// Adopts a new plan. Returns false if the plan describes a different processor.
     fn follow(&mut self, plan: &NodePlan) -> bool;
 
-    /// Hears a packet of an end.
+    /// Handles a packet received at any end of the session.
     fn hear(&mut self, _heard: Heard<'_>, _events: &mut VecDeque<Event>) {}
 
-    /// Its next frame, if one is due. To be asked every 20 ms until there is none.
+    /// Returns the next frame that is due. Call every 20 ms until it returns `None`.
     fn speak(&mut self, _now_us: u64, _events: &mut VecDeque<Event>) -> Option<Frame> {
         None
     }
 
-    /// The end whose datagrams it exchanges with a program, and the wire to that program.
+    /// The end whose T.38 datagrams go to an external program, and the link to that program.
     fn datagram_wire(&self) -> Option<(EndId, &Wire)> {
         None
     }
 
-    /// Itself, if it takes part in a [room](crate::conference).
+    /// Returns `self` if this is a [conference](crate::conference) participant.
     fn seat(&mut self) -> Option<&mut participant::Seat> {
         None
     }
 
-    /// Whether it is to hear what is said in the room where an end of its session is.
+    /// Whether this processor needs the conference mix that its session's participant hears.
     fn hears_room(&self) -> bool {
         false
     }
 
-    /// The plan has it no more.
+    /// Called when the processor is removed from the plan.
     fn end(&mut self, _events: &mut VecDeque<Event>) {}
 }
 

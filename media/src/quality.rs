@@ -1,16 +1,16 @@
-//! How a call sounded: loss, jitter, longest gap and a mean opinion score, in integers.
+//! Call quality metrics in integers: packet loss, jitter, longest gap and mean opinion score (MOS).
 //!
-//! The score is ITU-T G.107's E-model with its default values, of which three terms are known here: delay (Id), the
-//! codec and its packet loss (Ie,eff). Loss is taken as random. All arithmetic is in thousandths.
+//! The MOS comes from the E-model (ITU-T G.107) with default values, except for delay (Id) and for the codec and its
+//! packet loss (Ie,eff). Loss is assumed to be random. All arithmetic is in thousandths.
 
 use crate::stream::Received;
 
-/// What a call detail record says about its media.
+/// The media quality fields of a CDR.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Quality {
     /// Mean opinion score times 100: 100 to 450.
     pub mos_x100: u32,
-    /// Lost packets in parts per million of the expected.
+    /// Lost packets per million expected.
     pub loss_ppm: u32,
     /// Interarrival jitter.
     pub jitter_us: u32,
@@ -18,7 +18,7 @@ pub struct Quality {
     pub longest_gap_ms: u32,
 }
 
-/// How a codec sounds without loss (Ie) and how it bears loss (Bpl), both times 10 (ITU-T G.113 appendix I).
+/// A codec's impairment without loss (Ie) and its robustness to loss (Bpl), both times 10 (ITU-T G.113 appendix I).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Impairment {
     /// Equipment impairment factor times 10.
@@ -28,7 +28,7 @@ pub struct Impairment {
 }
 
 impl Impairment {
-    /// G.711 with packet loss concealment; also what a codec without published values is taken for.
+    /// G.711 with packet loss concealment. Also the default for codecs without published values.
     pub const G711: Self = Self { ie_x10: 0, bpl_x10: 251 };
 
     /// The factors of a codec by its encoding name.
@@ -48,9 +48,9 @@ impl Impairment {
     }
 }
 
-/// Rating factor of a connection without any impairment that is known here, in thousandths.
+/// The R-factor with default values and no delay or codec impairment, in thousandths.
 const R_BEST: i64 = 93_200;
-/// Packetization and the least that a jitter buffer adds.
+/// Packetization delay plus the minimum jitter buffer delay.
 const BUFFER_MS: u64 = 40;
 
 /// The quality of one direction. `rtt_us` is the round-trip time from RTCP, 0 when it is not known. `None` when nothing
@@ -70,7 +70,7 @@ pub fn quality(received: &Received, rtt_us: u64, codec: Impairment) -> Option<Qu
     })
 }
 
-/// Of two directions the worse value in each figure; the one that is there when only one is.
+/// Combines two directions by taking the worse value of each metric. If only one is present, returns that one.
 pub fn worse(a: Option<Quality>, b: Option<Quality>) -> Option<Quality> {
     let (Some(a), Some(b)) = (a, b) else { return a.or(b) };
     Some(Quality {
@@ -81,7 +81,7 @@ pub fn worse(a: Option<Quality>, b: Option<Quality>) -> Option<Quality> {
     })
 }
 
-/// Mean opinion score times 100 (G.107 annex B) for random loss and a one-way delay from mouth to ear.
+/// MOS times 100 (G.107 annex B) for random loss and a one-way mouth-to-ear delay.
 pub fn mos_x100(loss_ppm: u32, delay_ms: u64, codec: Impairment) -> u32 {
     let r = R_BEST - delay_impairment(delay_ms) - loss_impairment(loss_ppm, codec);
     if r <= 0 {

@@ -1,11 +1,12 @@
-//! The relay machine: carries out a media plan for one session, packet by packet.
+//! The relay state machine, which executes the media plan of one session packet by packet.
 //!
-//! Its owner feeds it every datagram of the session's ports with [`Relay::handle_rtp`] or [`Relay::handle_rtcp`] and
-//! sends what it is told to. No call allocates except [`Relay::add_end`] and [`Relay::apply`].
+//! The owner passes every datagram from the session's ports to [`Relay::handle_rtp`] or [`Relay::handle_rtcp`] and
+//! sends the resulting packets. Plain relaying allocates only in [`Relay::add_end`] and [`Relay::apply`].
 //!
-//! A session whose plan has [nodes](crate::processor) is also asked to [speak](Relay::speak) every 20 ms, and for [events](Relay::poll_event).
+//! If the plan has [processors](crate::processor), the owner also calls [`Relay::poll_packet`] every 20 ms and drains
+//! [`Relay::poll_event`].
 //!
-//! Encrypted datagrams are [opened](Relay::unprotect) before and [sealed](Relay::protect) after that.
+//! SRTP packets are [decrypted](Relay::unprotect) before these steps and [encrypted](Relay::protect) after them.
 
 mod end;
 mod keepalive;
@@ -26,7 +27,7 @@ use crate::stream::{Received, Sent, Source, StreamSeed, Verdict};
 use end::End;
 use payloads::{Payloads, Translation};
 
-/// Ends that one session may have.
+/// Maximum number of ends in a session.
 pub const ENDS_MAX: usize = 64;
 
 /// One session's relay.
@@ -34,7 +35,7 @@ pub const ENDS_MAX: usize = 64;
 pub struct Relay {
     ends: Vec<End>,
     nodes: Vec<Box<dyn Node>>,
-    /// What nodes hear now.
+    /// Scratch buffer for the decoded audio of the current packet.
     samples: Vec<i16>,
     events: VecDeque<processor::Event>,
     cname: u64,
@@ -42,7 +43,7 @@ pub struct Relay {
     last_heard_us: Option<u64>,
 }
 
-/// A packet that was taken, on its way to its sinks.
+/// An accepted packet that is being forwarded to its sinks.
 #[derive(Debug, Clone, Copy)]
 pub struct Fan {
     header: Header,
@@ -53,60 +54,60 @@ pub struct Fan {
     next_sink: usize,
 }
 
-/// Send the packet from this end's RTP port.
+/// An instruction to send a packet from an end's RTP port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Forward {
-    /// Whose port it leaves from.
+    /// The end to send from.
     pub end: EndId,
-    /// Where it goes.
+    /// The destination.
     pub to: SocketAddr,
 }
 
-/// Where a datagram goes that is no RTP.
+/// The route of a non-RTP (UDPTL) datagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Passed {
-    /// To another far party.
+    /// Forward it to another remote party.
     On(Forward),
-    /// A program beside the session has it.
+    /// It was delivered to an external program.
     ToWire,
 }
 
-/// Send the first `len` octets of the output buffer as RTCP.
+/// An instruction to send the first `len` octets of the output buffer as RTCP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rtcp {
-    /// Whose port it leaves from.
+    /// The end to send from.
     pub end: EndId,
-    /// Where it goes.
+    /// The destination.
     pub to: SocketAddr,
-    /// It leaves from the RTP port (RFC 5761), not from the RTCP port.
+    /// Send from the RTP port (RFC 5761) instead of the RTCP port.
     pub muxed: bool,
-    /// Octets of the output buffer.
+    /// Length in octets.
     pub len: usize,
 }
 
 /// Counters of one end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct EndCounters {
-    /// What the far party sent us.
+    /// Media received from the remote party.
     pub received: Received,
-    /// What we sent it.
+    /// Media sent to the remote party.
     pub sent: Sent,
-    /// Round-trip time to the far party, by its last report; 0 while unknown.
+    /// Round-trip time from the remote party's last RTCP report; 0 if unknown.
     pub rtt_us: u64,
-    /// Where its packets come from.
+    /// The source address of the remote party's packets.
     pub remote: Option<SocketAddr>,
-    /// Datagrams that were no RTP.
+    /// Datagrams that were malformed or failed SRTP authentication.
     pub invalid: u64,
-    /// Packets from elsewhere.
+    /// Packets from an unexpected source address.
     pub strays: u64,
-    /// Packets of a payload type that is not agreed here or has no counterpart at a sink.
+    /// Packets whose payload type was not negotiated here or has no equivalent at a sink.
     pub unmapped: u64,
-    /// Packets that came while the party was not to send.
+    /// Packets that arrived while the party was not allowed to send, as on hold.
     pub held: u64,
 }
 
 impl Relay {
-    /// A session without ends. `cname` is a random value that names it in RTCP (RFC 7022).
+    /// Creates a session without ends. `cname` is the random RTCP CNAME (RFC 7022).
     pub fn new(cname: u64) -> Self {
         Self {
             ends: Vec::new(),
@@ -119,7 +120,7 @@ impl Relay {
         }
     }
 
-    /// Adds the next end; `None` when there are [`ENDS_MAX`]. It does nothing before a plan names it.
+    /// Adds an end, which stays inactive until a plan names it. Returns `None` at [`ENDS_MAX`].
     pub fn add_end(&mut self, seed: StreamSeed) -> Option<EndId> {
         let id = EndId(u32::try_from(self.ends.len()).ok().filter(|_| self.ends.len() < ENDS_MAX)?);
         self.ends.push(End::new(seed));
@@ -144,9 +145,8 @@ impl Relay {
         self.watch_since_us = plan.watch_silence.then_some(now_us);
     }
 
-    /// Takes a datagram that arrived at the RTP port of `end`. When it is the far party's media, hand the result to
-    /// [`Relay::forward`] until that gives `None`. RTCP on the same port must have been told apart before
-    /// ([`packet::is_rtcp`]).
+    /// Handles a datagram from the RTP port of `end`. If it is accepted, pass the result to [`Relay::forward`] until
+    /// that returns `None`. The caller must first separate multiplexed RTCP with [`packet::is_rtcp`].
     pub fn handle_rtp(&mut self, now_us: u64, end: EndId, from: SocketAddr, packet: &[u8]) -> Option<Fan> {
         let end_state = self.end_mut(end)?;
         let Some(header) = packet::read(packet) else {
@@ -171,7 +171,7 @@ impl Relay {
         Some(Fan { header, source, now_us, clock_rate, restarted, next_sink: 0 })
     }
 
-    /// Rewrites the packet for its next sink: send it there, and ask again. The same buffer serves every sink.
+    /// Rewrites the packet in place for its next sink. Send it, then call again with the same buffer.
     pub fn forward(&mut self, fan: &mut Fan, packet: &mut [u8]) -> Option<Forward> {
         loop {
             let source = self.end_mut(fan.source.end)?;
@@ -190,12 +190,12 @@ impl Relay {
         }
     }
 
-    /// Whether what comes to the RTP port of this end is for [`Relay::pass`].
+    /// Whether datagrams on this end's RTP port are UDPTL, for [`Relay::handle_datagram`].
     pub fn carries_datagrams(&self, end: EndId) -> bool {
         self.end(end).is_some_and(|end| end.carries == Carries::Datagrams)
     }
 
-    /// Takes a datagram that is no RTP: it goes on as it is. `None`: it is dropped.
+    /// Handles a UDPTL datagram, which is relayed unchanged. Returns `None` if it is dropped.
     pub fn pass(&mut self, now_us: u64, end: EndId, from: SocketAddr, datagram: &[u8]) -> Option<Passed> {
         if !self.end_mut(end)?.admit_datagram(now_us, from, datagram) {
             return None;
@@ -209,8 +209,8 @@ impl Relay {
         Some(Passed::On(Forward { end: *sink, to }))
     }
 
-    /// Opens what came to an end, in place; gives how long it is then. What is not encrypted there stays as it is; `None`: it is not the far
-    /// party's.
+    /// Decrypts a packet in place and returns its new length. On an end without SRTP the packet is unchanged. Returns
+    /// `None` if authentication or the replay check fails.
     pub fn unprotect(&mut self, end: EndId, packet: &mut [u8]) -> Option<usize> {
         let state = self.end_mut(end)?;
         let Some(srtp) = &mut state.srtp else { return Some(packet.len()) };
@@ -222,17 +222,18 @@ impl Relay {
         opened
     }
 
-    /// Whether the party at an end checks by which way it reaches us.
+    /// Whether this end uses ICE.
     pub fn has_checks(&self, end: EndId) -> bool {
         self.end(end).is_some_and(|end| end.ice.is_some())
     }
 
-    /// Whether it has chosen to be at this address.
+    /// Whether this end is latched onto `address`.
     pub fn is_at(&self, end: EndId, address: SocketAddr) -> bool {
         self.end(end).is_some_and(|end| end.latch.seen() == Some(address))
     }
 
-    /// Writes the answer to a [check](crate::ice::is_check) into `out`, to be sent back by the RTP port of `end`; gives how long it is.
+    /// Writes the response to an [ICE connectivity check](crate::ice::is_stun) into `out` and returns its length. Send
+    /// it from the RTP port of `end`.
     pub fn answer_check(
         &mut self,
         now_us: u64,
@@ -252,25 +253,26 @@ impl Relay {
         Some(checked.len)
     }
 
-    /// Whether what goes to an end is to be sealed.
+    /// Whether this end uses SRTP.
     pub fn is_encrypted(&self, end: EndId) -> bool {
         self.end(end).is_some_and(|end| end.srtp.is_some())
     }
 
-    /// Seals what goes to an end into `out`, which has [room](crate::srtp::OVERHEAD) for it; gives how long it is there.
+    /// Encrypts a packet into `out`, which needs [extra space](crate::srtp::OVERHEAD), and returns its length.
     pub fn protect(&mut self, end: EndId, packet: &[u8], out: &mut [u8]) -> Option<usize> {
         let srtp = self.end_mut(end)?.srtp.as_mut()?;
         if packet::is_rtcp(packet) { srtp.protect_rtcp(packet, out) } else { srtp.protect(packet, out) }
     }
 
-    /// Since when no end has sent anything, while the plan asks for that; `None` when it does not. A plan starts the
-    /// count anew.
+    /// The time since which no end has sent anything, or `None` if media timeout detection is off. Each new plan
+    /// restarts the timer.
     pub fn silent_since_us(&self) -> Option<u64> {
         let watch_since = self.watch_since_us?;
         Some(self.last_heard_us.map_or(watch_since, |last| last.max(watch_since)))
     }
 
-    /// The same of one end alone, if its far party may send and it is sound that is missed. Whoever receives a fax has nothing to say.
+    /// Like [`Relay::silent_since_us`] for one end. Applies only to audio ends whose party may send: a fax receiver is
+    /// legitimately silent.
     pub fn end_silent_since_us(&self, end: EndId) -> Option<u64> {
         let watch_since = self.watch_since_us?;
         let end = self.end(end).filter(|end| end.may_send() && end.carries == Carries::Sound)?;

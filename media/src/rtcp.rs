@@ -1,12 +1,11 @@
-//! RTCP (RFC 3550 section 6, RFC 4585): reading what a far party reports, writing our own reports.
+//! RTCP (RFC 3550 section 6, RFC 4585): parses received packets and writes Tandem's own reports.
 //!
-//! Why reports are our own and not relayed: each leg is an RTP session of its own. We send under our SSRC, with our
-//! sequence numbers and our count of packets, and we see loss on the caller's side that the callee never learns of. A
-//! report passed through would name SSRCs and counts that the receiver has never seen, and the round-trip time computed
-//! from it would be of the wrong path. So sender and receiver reports, descriptions and goodbyes end here, and each end
-//! gets reports about the leg it is on (a back-to-back RTP session, RFC 7667 section 3.2.1). Only feedback that asks
-//! the *source* for something (a picture refresh, a lost packet) is passed on, with SSRCs and sequence numbers turned
-//! into those that the source knows.
+//! Reports are not relayed, because each leg is a separate RTP session. Tandem sends with its own SSRC, sequence
+//! numbers and packet counts, and sees loss on one leg that the other never learns of. A relayed report would name
+//! SSRCs and counts that its receiver has never seen, and would yield the round-trip time of the wrong path. So SR, RR,
+//! SDES and BYE packets terminate here, and each end gets reports about its own leg (a back-to-back RTP session, RFC
+//! 7667 section 3.2.1). Only feedback for the media *source* (PLI, FIR, NACK) is forwarded, with SSRCs and sequence
+//! numbers translated to the source's.
 
 mod read;
 mod write;

@@ -1,8 +1,8 @@
-//! Encrypted media: SRTP and SRTCP with AES in counter mode and HMAC-SHA1 (RFC 3711), which every phone has that encrypts at all, and with
-//! AES-GCM (RFC 7714), which some browsers want.
+//! SRTP and SRTCP with AES counter mode and HMAC-SHA1 (RFC 3711), which every SRTP phone supports, and with AES-GCM
+//! (RFC 7714), which some browsers prefer.
 //!
-//! An end with [`Keys`] has a [`Srtp`]: what comes there is opened before anything looks at it, and what goes there is sealed last. So
-//! everything between sees plain RTP.
+//! An end with [`Keys`] has an [`Srtp`] context. Incoming packets are decrypted first and outgoing packets are
+//! encrypted last, so all code in between sees plain RTP.
 
 mod sources;
 
@@ -19,42 +19,43 @@ use sha1::Sha1;
 use self::sources::Sources;
 use crate::packet::{self, HEADER_LEN};
 
-/// What sealing adds to a packet at most: the tag, and the index of SRTCP.
+/// The most that encryption adds to a packet: the authentication tag and the SRTCP index.
 pub const OVERHEAD: usize = GCM_TAG_LEN + INDEX_LEN;
 
 const TAG_LEN: usize = 10;
-/// With `AES_CM_128_HMAC_SHA1_32`; SRTCP keeps the long one (RFC 4568 section 6.2.2).
+/// For `AES_CM_128_HMAC_SHA1_32`. SRTCP still uses the long tag (RFC 4568 section 6.2.2).
 const SHORT_TAG_LEN: usize = 4;
 const GCM_TAG_LEN: usize = 16;
 const INDEX_LEN: usize = 4;
-/// Of the longest master key with its salt.
+/// Length of the longest master key plus its salt.
 const MASTER_LEN: usize = 44;
 const GCM_SALT_LEN: usize = 12;
-/// RTCP's own header and the sender's SSRC are not encrypted.
+/// The RTCP header and the sender's SSRC are not encrypted.
 const RTCP_CLEAR_LEN: usize = 8;
 const ENCRYPTED: u32 = 1 << 31;
-/// Who goes on with a stream does not know how often its sequence numbers began anew. Within a day it is no more often than this.
+/// A node that takes over a stream does not know its rollover counter (ROC) and searches up to this value, which covers
+/// about a day at 50 packets per second.
 const ROLLOVERS_MAX: u64 = 64;
 
-/// A master key with its salt behind it, and what the [suite](Suite::lengths) does not need.
+/// A master key followed by its salt, padded beyond the [lengths](Suite::lengths) that the suite uses.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct MasterKey(pub [u8; MASTER_LEN]);
 
-/// How packets are encrypted and proved.
+/// An SRTP crypto suite.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Suite {
-    /// AES in counter mode, with a tag of 10 octets.
+    /// AES-128 in counter mode with a 10-octet HMAC-SHA1 tag.
     #[default]
     Long,
-    /// The same with tags of 4 octets behind sound.
+    /// The same with a 4-octet tag on RTP packets.
     Short,
-    /// AES-GCM.
+    /// AES-128-GCM.
     Gcm,
-    /// The same with keys of twice the length.
+    /// AES-256-GCM.
     Gcm256,
 }
 
-/// As descriptions have them (RFC 4568, RFC 7714).
+/// The suite names in SDP (RFC 4568, RFC 7714).
 const SUITES: [(Suite, &str); 4] = [
     (Suite::Long, "AES_CM_128_HMAC_SHA1_80"),
     (Suite::Short, "AES_CM_128_HMAC_SHA1_32"),
@@ -63,12 +64,12 @@ const SUITES: [(Suite, &str); 4] = [
 ];
 
 impl Suite {
-    /// By its name in descriptions.
+    /// Looks up a suite by its SDP name.
     pub fn named(name: &str) -> Option<Suite> {
         SUITES.iter().find(|(_, known)| *known == name).map(|(suite, _)| *suite)
     }
 
-    /// Its name in descriptions.
+    /// The suite's name in SDP.
     pub fn name(self) -> &'static str {
         SUITES.iter().find(|(suite, _)| *suite == self).map_or("", |(_, name)| name)
     }
@@ -81,7 +82,7 @@ impl Suite {
         }
     }
 
-    /// How long a master key is, and its salt.
+    /// The lengths of the master key and the master salt.
     pub fn lengths(self) -> (usize, usize) {
         match self {
             Suite::Long | Suite::Short => (16, 14),
@@ -91,19 +92,19 @@ impl Suite {
     }
 }
 
-/// What both sides of an end have agreed on.
+/// The negotiated SRTP parameters of one end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Keys {
-    /// By which we encrypt.
+    /// The key for outgoing packets.
     pub ours: MasterKey,
-    /// By which the far end does.
+    /// The key for incoming packets.
     pub theirs: MasterKey,
-    /// How.
+    /// The crypto suite.
     pub suite: Suite,
 }
 
 impl Keys {
-    /// Of a DTLS handshake (RFC 5764 section 4.2): the client's key comes first, then the server's, then the salts in that order.
+    /// Splits DTLS keying material (RFC 5764 section 4.2): client key, server key, client salt, server salt.
     pub fn agreed(material: &[u8], suite: Suite, are_client: bool) -> Option<Keys> {
         let (key_len, salt_len) = suite.lengths();
         let (keys, salts) = material.split_at_checked(2 * key_len)?;
@@ -120,12 +121,12 @@ impl Keys {
     }
 }
 
-/// By which a process makes keys that nobody else can guess.
+/// A secret from which a process derives unpredictable master keys.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub struct Secret(pub [u8; 32]);
 
 impl Secret {
-    /// The key of this name: each has another one.
+    /// Derives the master key for a name. Different names give different keys.
     pub fn key(&self, name: &[u8]) -> MasterKey {
         let mut key = [0; MASTER_LEN];
         for (nth, part) in key.chunks_mut(20).enumerate() {
@@ -150,7 +151,7 @@ impl fmt::Debug for MasterKey {
     }
 }
 
-/// The state of an encrypted end.
+/// The SRTP context of one end.
 #[derive(Debug)]
 pub struct Srtp {
     keys: Keys,
@@ -189,12 +190,12 @@ enum GcmCipher {
     Long(Aes256Gcm),
 }
 
-/// Which packet of a stream it is.
+/// The position of a packet in its stream.
 #[derive(Clone, Copy)]
 struct Place {
     ssrc: u32,
     index: u64,
-    /// So many octets stay as they are.
+    /// The number of leading octets that stay unencrypted.
     clear_len: usize,
 }
 
@@ -205,18 +206,18 @@ impl fmt::Debug for Cipher {
 }
 
 impl Srtp {
-    /// With nothing sent and heard yet.
+    /// Creates a context with no packets sent or received.
     pub fn new(keys: Keys) -> Srtp {
         let (ours, theirs) = (Ciphers::of(&keys.ours, keys.suite), Ciphers::of(&keys.theirs, keys.suite));
         Srtp { keys, ours, theirs, sent: Sources::default(), heard: Sources::default(), rtcp_sent: 0 }
     }
 
-    /// Whether these are its keys.
+    /// Whether this context uses these keys.
     pub fn has(&self, keys: Keys) -> bool {
         self.keys == keys
     }
 
-    /// Seals a packet into `out`; gives how long it is there. `None`: it is none, or too long.
+    /// Encrypts an RTP packet into `out` and returns its length. Returns `None` if it is not RTP or does not fit.
     pub fn protect(&mut self, packet: &[u8], out: &mut [u8]) -> Option<usize> {
         let (header, clear_len) = (packet::read(packet)?, clear_len(packet)?);
         let index = self.sent.index(header.ssrc, header.sequence);
@@ -228,7 +229,8 @@ impl Srtp {
         Some(sealed.len())
     }
 
-    /// Opens a packet in place; gives how long it is then. `None`: it is not the far end's, or it came before.
+    /// Decrypts an SRTP packet in place and returns its new length. Returns `None` if authentication fails or the
+    /// packet is a replay.
     pub fn unprotect(&mut self, packet: &mut [u8]) -> Option<usize> {
         let tag_len = self.keys.suite.tag_len();
         let len = packet.len().checked_sub(tag_len).filter(|len| *len >= HEADER_LEN)?;
@@ -247,7 +249,7 @@ impl Srtp {
         self.heard.note(header.ssrc, index).then_some(len)
     }
 
-    /// The same for RTCP.
+    /// Like [`Srtp::protect`], for RTCP.
     pub fn protect_rtcp(&mut self, packet: &[u8], out: &mut [u8]) -> Option<usize> {
         let ssrc = rtcp_ssrc(packet)?;
         self.rtcp_sent = (self.rtcp_sent + 1) % ENCRYPTED;
@@ -262,14 +264,14 @@ impl Srtp {
         Some(sealed.len())
     }
 
-    /// The same for RTCP.
+    /// Authenticates and decrypts an SRTCP packet in place, and returns its new length.
     pub fn unprotect_rtcp(&mut self, packet: &mut [u8]) -> Option<usize> {
         let len = packet.len().checked_sub(self.rtcp_tag_len() + INDEX_LEN)?;
         let (body, rest) = packet.split_at_mut(len);
         let (index, tag) = self.index_and_tag(rest)?;
         let said = *index.first_chunk()?;
         let (ssrc, index) = (rtcp_ssrc(body)?, u32::from_be_bytes(said));
-        // What is not encrypted is proved all the same.
+        // Unencrypted SRTCP is still authenticated.
         let clear_len = if index & ENCRYPTED == 0 { len } else { RTCP_CLEAR_LEN };
         let place = Place { ssrc, index: (index & !ENCRYPTED).into(), clear_len };
         self.theirs.rtcp.open(place, body, &said, tag)?;
@@ -280,7 +282,7 @@ impl Srtp {
         self.keys.suite.tag_len().max(TAG_LEN)
     }
 
-    /// What stands behind a report: with AES-GCM the tag comes first (RFC 7714 section 9).
+    /// Splits the SRTCP trailer into index and tag. With AES-GCM the tag comes first (RFC 7714 section 9).
     fn index_and_tag<'a>(&self, rest: &'a mut [u8]) -> Option<(&'a mut [u8], &'a mut [u8])> {
         if matches!(self.keys.suite, Suite::Gcm | Suite::Gcm256) {
             let (tag, index) = rest.split_at_mut_checked(GCM_TAG_LEN)?;
@@ -291,7 +293,7 @@ impl Srtp {
 }
 
 impl Ciphers {
-    /// Labels 0 to 2 are those of SRTP, 3 to 5 those of SRTCP (section 4.3.2).
+    /// Key derivation labels 0 to 2 are for SRTP, 3 to 5 for SRTCP (section 4.3.2).
     fn of(master: &MasterKey, suite: Suite) -> Ciphers {
         Ciphers { rtp: Cipher::derived(master, 0, suite), rtcp: Cipher::derived(master, 3, suite) }
     }
@@ -325,7 +327,7 @@ impl Cipher {
         }
     }
 
-    /// Encrypts a packet in place and writes its tag. `behind` is not in it, and proved too.
+    /// Encrypts a packet in place and writes its tag. `trailer` (the ROC or SRTCP index) is authenticated with it.
     fn seal(&self, place: Place, body: &mut [u8], behind: &[u8; 4], tag: &mut [u8]) -> Option<()> {
         match self {
             Cipher::Counter(counter) => {
@@ -347,7 +349,7 @@ impl Cipher {
         Some(())
     }
 
-    /// The reverse. `None`, and the packet is as it was: it is somebody else's, or has another place.
+    /// Authenticates and decrypts in place. With a wrong key or index, returns `None` and leaves the packet unchanged.
     fn open(&self, place: Place, body: &mut [u8], behind: &[u8; 4], tag: &[u8]) -> Option<()> {
         match self {
             Cipher::Counter(counter) => {
@@ -369,7 +371,7 @@ impl Cipher {
     }
 }
 
-/// What is proved beside the text: of sound its header, of a report also its index.
+/// The associated data for GCM: the RTP header, or the RTCP header and the SRTCP index.
 fn known_to_gcm<'a>(clear: &'a [u8], behind: &[u8; 4]) -> Cow<'a, [u8]> {
     match clear.get(1) {
         Some(192..=223) => Cow::Owned([clear, behind].concat()),
@@ -378,7 +380,7 @@ fn known_to_gcm<'a>(clear: &'a [u8], behind: &[u8; 4]) -> Cow<'a, [u8]> {
 }
 
 impl Counter {
-    /// Encrypts, or decrypts, which is the same (section 4.1.1).
+    /// Encrypts or decrypts; counter mode is symmetric (section 4.1.1).
     fn apply(&self, Place { ssrc, index, .. }: Place, body: &mut [u8]) {
         let mut iv = [0; 16];
         iv[..14].copy_from_slice(&self.salt);
@@ -421,7 +423,7 @@ fn key_stream(key: &[u8; 16], iv: &[u8; 16], over: &mut [u8]) {
     ctr::Ctr128BE::<Aes128>::new(key.into(), iv.into()).apply_keystream(over);
 }
 
-/// How often the sequence numbers began anew.
+/// The rollover counter (ROC) of a packet index.
 fn rollovers(index: u64) -> [u8; 4] {
     u32::try_from(index >> 16).unwrap_or(u32::MAX).to_be_bytes()
 }
@@ -430,8 +432,8 @@ fn rtcp_ssrc(packet: &[u8]) -> Option<u32> {
     Some(u32::from_be_bytes(*packet.get(4..RTCP_CLEAR_LEN)?.first_chunk()?))
 }
 
-/// Octets before the payload: the header, contributing sources and extension. What stands behind them is not known to be whole before it is
-/// decrypted, padding least of all.
+/// The length of the RTP header with CSRC list and extension. The rest, including padding, cannot be validated before
+/// decryption.
 fn clear_len(packet: &[u8]) -> Option<usize> {
     let first = *packet.first()?;
     let behind_sources = HEADER_LEN + usize::from(first & 0x0f) * 4;
@@ -450,7 +452,7 @@ mod tests {
         (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
     }
 
-    /// Both ends of one stream: each has the other's keys the wrong way round.
+    /// The two sides of one SRTP session, with mirrored keys.
     fn ends(suite: Suite) -> (Srtp, Srtp) {
         let keys = Keys { ours: MasterKey([7; MASTER_LEN]), theirs: MasterKey([9; MASTER_LEN]), suite };
         (Srtp::new(keys), Srtp::new(Keys { ours: keys.theirs, theirs: keys.ours, ..keys }))

@@ -1,4 +1,4 @@
-//! Streams: what one end receives, validated and counted, and what one end sends, under a name of our own.
+//! RTP streams: validation and statistics for incoming ones, SSRC and sequence rewriting for outgoing ones.
 
 mod incoming;
 mod outgoing;

@@ -1,36 +1,36 @@
-//! UDPTL (ITU-T T.38 section 9.1): the datagrams that carry a fax's IFP packets.
+//! UDPTL (ITU-T T.38 section 9.1): the datagrams that carry the IFP packets of a fax.
 //!
-//! Each datagram has a sequence number, its own packet, and copies of the packets before it. So a few lost datagrams lose
-//! nothing. Parity (FEC) is never agreed to; a datagram that has it still gives its own packet.
+//! Each datagram has a sequence number, a primary packet, and redundant copies of earlier packets, so losing a few
+//! datagrams loses no data. Tandem never negotiates FEC, but accepts the primary packet of a datagram that has it.
 //!
-//! Media workers use [`is_valid`] alone. [`Sender`] and [`Receiver`] allocate, and run beside the fax's process.
+//! Media workers use only [`is_valid`]. [`Sender`] and [`Receiver`] allocate, and run alongside the fax process.
 
 use std::collections::VecDeque;
 
-/// Earlier packets that each datagram repeats, as far as they fit.
+/// The number of earlier packets that each datagram repeats, space permitting.
 const REDUNDANCY: usize = 3;
-/// A datagram at most so far behind is late or doubled. One further behind begins a new count.
+/// A datagram up to this far behind is late or a duplicate. One further behind restarts the sequence.
 const LATE_MAX: u16 = 128;
 /// The two choices of `error-recovery`.
 const SECONDARIES: u8 = 0x00;
 const PARITY: u8 = 0x80;
 
-/// Makes datagrams of packets.
+/// Wraps IFP packets in datagrams.
 #[derive(Debug, Default)]
 pub struct Sender {
     sequence: u16,
-    /// The last packets with their lengths in front, the newest first.
+    /// The most recent packets with their length prefixes, newest first.
     sent: VecDeque<Vec<u8>>,
 }
 
-/// Takes packets out of datagrams: each once, and in order.
+/// Extracts IFP packets from datagrams, in order and without duplicates.
 #[derive(Debug, Default)]
 pub struct Receiver {
     expected: Option<u16>,
 }
 
 impl Sender {
-    /// The datagram of the next packet. Earlier packets are added while it stays within `len_max` octets.
+    /// Builds the datagram for the next packet, adding redundancy while it stays within `len_max` octets.
     pub fn wrap(&mut self, packet: &[u8], len_max: usize) -> Vec<u8> {
         let primary = with_length(packet);
         let mut datagram = [&self.sequence.to_be_bytes()[..], &primary, &[SECONDARIES]].concat();
@@ -52,7 +52,7 @@ impl Sender {
 }
 
 impl Receiver {
-    /// The packets of a datagram that are new, each with its sequence number, the oldest first. A malformed one has none.
+    /// Returns a datagram's new packets with their sequence numbers, oldest first. A malformed datagram yields none.
     pub fn take<'a>(&mut self, datagram: &'a [u8]) -> Vec<(u16, &'a [u8])> {
         let mut packets = Vec::new();
         let Some(sequence) = read(datagram, |number, packet| packets.push((number, packet))) else {
@@ -69,12 +69,12 @@ impl Receiver {
     }
 }
 
-/// Whether these octets are a datagram of UDPTL.
+/// Whether this is a well-formed UDPTL datagram.
 pub fn is_valid(datagram: &[u8]) -> bool {
     read(datagram, |_, _| {}).is_some()
 }
 
-/// Gives the sequence number, and shows `each` the packets, the newest first.
+/// Calls `each` for every packet, newest first, and returns the datagram's sequence number.
 fn read<'a>(datagram: &'a [u8], mut each: impl FnMut(u16, &'a [u8])) -> Option<u16> {
     let (sequence, mut rest) = datagram.split_first_chunk()?;
     let sequence = u16::from_be_bytes(*sequence);
@@ -100,7 +100,7 @@ fn octets<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
     rest.split_off(..usize::from(len))
 }
 
-/// A length determinant (ITU-T X.691 section 11.9). No datagram is long enough for fragments.
+/// A length determinant (ITU-T X.691 section 11.9). No datagram is long enough to need fragmentation.
 fn length(rest: &mut &[u8]) -> Option<u16> {
     match *rest.split_off_first()? {
         short @ ..0x80 => Some(short.into()),

@@ -1,10 +1,10 @@
-//! What relaying costs: `cargo run --release -p tandem-transport --example relay_load -- CALLS SECONDS`.
+//! Measures the cost of relaying: `cargo run --release -p tandem-transport --example relay_load -- CALLS SECONDS`.
 //!
-//! Two phones per call send G.711 every 20 ms through an engine in this process. Printed are the processor time of the
-//! engine's workers (from /proc, by thread name), per packet and per call-minute, the loss, and the delay that relaying
-//! adds, from the hand-over to the kernel at one phone to the read at the other.
+//! Two phones per call send G.711 every 20 ms through an engine in this process. The program prints the CPU time of the
+//! media workers (from /proc, by thread name) per packet and per call-minute, the loss, and the delay from the send at
+//! one phone to the read at the other.
 
-#![allow(clippy::print_stdout, reason = "a measuring program prints what it measured")]
+#![allow(clippy::print_stdout, reason = "a benchmark prints its results")]
 
 use std::fs;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
@@ -19,7 +19,7 @@ use rustix::event::{Timespec, epoll};
 use tandem_media::plan::{EndId, EndPlan, MediaPlan};
 use tandem_transport::rtp::{Engine, RtpConfig, Session};
 
-/// Phases of the 20 ms between two packets, so that phones are not in step.
+/// Send times are spread over this many phases of the 20 ms interval, so that the phones are not synchronized.
 const PHASES: usize = 20;
 const WORKER_PREFIX: &str = "rtp-";
 
@@ -72,7 +72,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         cpu as f64 / 1e9 / call_minutes
     );
     println!(
-        "sent {}, heard {}, added delay p50 {} us, p99 {} us, max {} us",
+        "sent {}, received {}, added delay p50 {} us, p99 {} us, max {} us",
         sent.load(Ordering::SeqCst),
         delays_us.len(),
         at(500),
@@ -123,7 +123,7 @@ fn send(phones: &[Phone], began: Instant, stop: &AtomicBool, sent: &AtomicU64) {
     }
 }
 
-/// The delay of every packet that was heard.
+/// Returns the delay of every received packet.
 fn receive(phones: &[Phone], began: Instant, stop: &AtomicBool) -> std::io::Result<Vec<u32>> {
     let epoll = epoll::create(epoll::CreateFlags::CLOEXEC)?;
     for (n, phone) in phones.iter().enumerate() {
@@ -148,7 +148,7 @@ fn receive(phones: &[Phone], began: Instant, stop: &AtomicBool) -> std::io::Resu
     Ok(delays_us)
 }
 
-/// Processor time of the engine's threads so far.
+/// The CPU time that the engine's threads have used so far.
 fn worker_cpu_ns() -> std::io::Result<u64> {
     let mut total = 0;
     for task in fs::read_dir("/proc/self/task")? {

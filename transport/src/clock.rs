@@ -1,4 +1,4 @@
-//! What time it is: a monotonic clock that goes on while the machine sleeps, and the wall clock.
+//! A monotonic clock that keeps running during system suspend, and the wall clock.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -8,13 +8,13 @@ use rustix::time::{ClockId, DynamicClockId, clock_gettime, clock_gettime_dynamic
 /// Seconds from the NTP epoch (1900) to the Unix epoch.
 const NTP_OFFSET_S: u64 = 2_208_988_800;
 
-/// The two clocks.
+/// A source of monotonic and wall-clock time.
 pub trait Clock: Send + Sync {
-    /// Microseconds since the machine started (CLOCK_BOOTTIME); never goes back.
+    /// Microseconds since boot (CLOCK_BOOTTIME). Never decreases.
     fn monotonic_us(&self) -> u64;
-    /// Microseconds since the Unix epoch, as far as the machine knows.
+    /// Microseconds since the Unix epoch, by the system clock.
     fn wall_us(&self) -> u64;
-    /// The wall clock as RTCP writes it (RFC 3550 section 4).
+    /// The wall clock in NTP format, for RTCP (RFC 3550 section 4).
     fn ntp(&self) -> u64 {
         let wall_us = self.wall_us();
         let fraction = ((wall_us % 1_000_000) << 32) / 1_000_000;
@@ -22,11 +22,11 @@ pub trait Clock: Send + Sync {
     }
 }
 
-/// The machine's clocks.
+/// The system clocks.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SystemClock;
 
-/// A clock that moves when told; both clocks start at 0 and move together.
+/// A clock for tests. Both of its clocks start at 0 and advance together, on request.
 #[derive(Debug, Default)]
 pub struct ManualClock {
     now_us: AtomicU64,
@@ -34,7 +34,7 @@ pub struct ManualClock {
 
 impl Clock for SystemClock {
     fn monotonic_us(&self) -> u64 {
-        // Every kernel since 2.6.39 has the boot-time clock; the other one only stands still in sleep.
+        // Linux has had CLOCK_BOOTTIME since 2.6.39. The fallback differs only by stopping during suspend.
         let now = clock_gettime_dynamic(DynamicClockId::Boottime)
             .unwrap_or_else(|_| clock_gettime(ClockId::Monotonic));
         let seconds = u64::try_from(now.tv_sec).unwrap_or(0);
@@ -48,7 +48,7 @@ impl Clock for SystemClock {
 }
 
 impl ManualClock {
-    /// Moves both clocks.
+    /// Advances both clocks.
     pub fn advance_us(&self, by_us: u64) {
         self.now_us.fetch_add(by_us, Ordering::SeqCst);
     }

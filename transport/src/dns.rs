@@ -1,4 +1,4 @@
-//! Where a SIP domain listens (RFC 3263): by NAPTR, SRV and address records, in the order in which its owner wants to be tried.
+//! Locates SIP servers (RFC 3263) through NAPTR, SRV and address records, in the domain's order of preference.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -8,56 +8,56 @@ use hickory_resolver::proto::rr::rdata::{NAPTR, SRV};
 use hickory_resolver::proto::rr::{RData, RecordType};
 use tandem_sip::Transport;
 
-/// What is looked for.
+/// A SIP host to resolve.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Wanted {
-    /// A name.
+    /// The domain name.
     pub host: String,
-    /// With it no service is looked up, only addresses.
+    /// With an explicit port, NAPTR and SRV lookups are skipped.
     pub port: Option<u16>,
-    /// Without it the domain says what it prefers.
+    /// Without an explicit transport, the domain's NAPTR records decide.
     pub transport: Option<Transport>,
 }
 
-/// Where somebody listens.
+/// The transport and address of a SIP server.
 pub type Place = (Transport, SocketAddr);
 
-/// Why nothing was found.
+/// The reason why resolution failed.
 #[derive(Debug, thiserror::Error)]
 pub enum NameError {
-    /// The name servers can't be read from /etc/resolv.conf, or none answers.
-    #[error("the DNS does not answer: {0}")]
+    /// /etc/resolv.conf cannot be read, or no name server responds.
+    #[error("the DNS lookup failed: {0}")]
     Silent(NetError),
-    /// It answered, and the name leads nowhere.
-    #[error("the name has no address")]
+    /// The lookup succeeded but found no address.
+    #[error("the host name has no address in DNS")]
     Nowhere,
 }
 
-/// What SIP means by a name without a port.
+/// The default SIP port.
 const PORT: u16 = 5060;
-/// The same over TLS.
+/// The default port for SIP over TLS.
 const SECURE_PORT: u16 = 5061;
-/// So many places are told of at most.
+/// Maximum number of targets returned.
 const PLACES_MAX: usize = 8;
-/// What can be asked for here, in our own order of preference, with its names in NAPTR and SRV records.
+/// The supported transports in default order of preference, with their NAPTR service and SRV prefix.
 const SERVICES: [(Transport, &str, &str); 3] = [
     (Transport::Udp, "SIP+D2U", "_sip._udp"),
     (Transport::Tcp, "SIP+D2T", "_sip._tcp"),
     (Transport::Tls, "SIPS+D2T", "_sips._tcp"),
 ];
 
-/// Asks name servers, and remembers what they say for as long as they allow.
+/// A DNS resolver that caches records for their TTL.
 #[derive(Clone)]
 pub struct Names(TokioResolver);
 
 impl Names {
-    /// As /etc/resolv.conf and /etc/hosts have it now.
+    /// Creates a resolver from the current /etc/resolv.conf and /etc/hosts.
     pub fn of_machine() -> Result<Names, NameError> {
         let builder = TokioResolver::builder_tokio().map_err(NameError::Silent)?;
         builder.build().map(Names).map_err(NameError::Silent)
     }
 
-    /// The places where this one listens, the first to be tried first. `chance` gives a number below another one.
+    /// Resolves a host to its targets, in the order to try them. `random_below(n)` returns a random number below `n`.
     pub async fn locate(
         &self,
         wanted: &Wanted,
@@ -69,7 +69,7 @@ impl Names {
             for (transport, service) in self.services(wanted).await? {
                 let servers = self.records(&service, RecordType::SRV, srv).await?;
                 for server in by_weight(servers, &mut chance) {
-                    // One of several servers whose name is not answered for says nothing of the others.
+                    // A failed lookup for one server must not hide the others.
                     match self.addresses(&server.target.to_string()).await {
                         Ok(found) => {
                             places.extend(found.map(|ip| (transport, SocketAddr::new(ip, server.port))));
@@ -92,10 +92,10 @@ impl Names {
         if places.is_empty() { Err(NameError::Nowhere) } else { Ok(places) }
     }
 
-    /// The names under which the domain's servers stand: as its NAPTR records prefer, else as we do.
+    /// The SRV names to look up, in NAPTR order, or in the default order if there are no NAPTR records.
     async fn services(&self, wanted: &Wanted) -> Result<Vec<(Transport, String)>, NameError> {
         let host = wanted.host.trim_end_matches('.');
-        // TLS is for who asks for it.
+        // TLS is used only if it was requested.
         let is_wanted = |it: Transport| wanted.transport.map_or(it != Transport::Tls, |wanted| it == wanted);
         let known = SERVICES.iter().filter(|(transport, ..)| is_wanted(*transport));
         let usual = || {
@@ -124,7 +124,7 @@ impl Names {
         }
     }
 
-    /// The records of a name; none when it has none.
+    /// Looks up records of one type. A name without such records yields an empty list.
     async fn records<T>(
         &self,
         name: &str,
@@ -139,7 +139,7 @@ impl Names {
     }
 }
 
-/// A target of `.` says that there is no such service (RFC 2782).
+/// A target of `.` means that the service is not available (RFC 2782).
 fn srv(data: &RData) -> Option<SRV> {
     let RData::SRV(srv) = data else { return None };
     (!srv.target.is_root()).then(|| srv.clone())
@@ -150,9 +150,9 @@ fn naptr(data: &RData) -> Option<NAPTR> {
     Some(naptr.clone())
 }
 
-/// By priority, and among equals by chance as their weights have it (RFC 2782).
+/// Orders by priority, and within one priority by weighted random selection (RFC 2782).
 fn by_weight(mut servers: Vec<SRV>, chance: &mut impl FnMut(u32) -> u32) -> Vec<SRV> {
-    // Those without a weight first, so that they have a small chance.
+    // Records with weight 0 come first, which gives them a small chance of selection.
     servers.sort_by_key(|server| (server.priority, server.weight));
     let mut ordered = Vec::with_capacity(servers.len());
     while let Some(first) = servers.first() {
@@ -196,7 +196,7 @@ mod tests {
         assert_eq!(
             firsts.collect::<Vec<u16>>(),
             [4, 2, 3, 3, 3],
-            "a quarter and three quarters, but for the one without weight"
+            "selection is 1:3 by weight, plus one chance for weight 0"
         );
     }
 }

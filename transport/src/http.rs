@@ -1,5 +1,5 @@
-//! Servers of customers, asked over HTTP. They are named by customers, and must not lead into the provider's own house: a name is looked up,
-//! its addresses are checked, and only those that may be reached are.
+//! An HTTP client for tenants' webhooks and calendars, with SSRF protection. Tenants supply the URLs, which must not
+//! reach the provider's internal network, so the client connects only to resolved addresses that pass a check.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
@@ -11,10 +11,10 @@ use serde_json::Value;
 
 use crate::redirect::{self, Follow};
 
-/// Whether an address inside may be reached all the same.
+/// Decides whether a non-public address is allowed anyway.
 pub type MayReach = dyn Fn(IpAddr) -> bool + Send + Sync;
 
-/// Asks servers.
+/// An HTTP client with SSRF protection.
 #[derive(Clone)]
 pub struct Web {
     poster: Client,
@@ -22,23 +22,23 @@ pub struct Web {
     guard: Guard,
 }
 
-/// Why there is no answer.
+/// The reason why a request failed.
 #[derive(Debug, thiserror::Error)]
 pub enum WebError {
-    /// The URL is none, or is of no server.
-    #[error("this is no URL of a server")]
+    /// The URL is malformed or has no host.
+    #[error("the URL is invalid or has no host")]
     Url,
-    /// It is inside, and nobody allowed it.
-    #[error("its address is inside of this network, and no `inner_networks` allow it")]
+    /// The host has only non-public addresses, and none is allowed.
+    #[error("the server has a private address that `inner_networks` does not allow")]
     Inside,
-    /// It can't be reached, is too slow, or breaks off.
+    /// The connection failed, timed out or was interrupted.
     #[error("{0}")]
     Silent(String),
-    /// It says something else than 2xx.
-    #[error("it answers {0}")]
+    /// The response status is not 2xx.
+    #[error("the server responded with HTTP {0}")]
     Status(u16),
-    /// It answers something else than was asked for, or too much of it.
-    #[error("its answer is nothing that was asked for, or too long")]
+    /// The response body is malformed or too large.
+    #[error("the response is malformed or too large")]
     Answer,
 }
 
@@ -46,21 +46,22 @@ const ANSWER_MAX: usize = 64 * 1024;
 const CALENDAR_MAX: usize = 8 * 1024 * 1024;
 
 impl Web {
-    /// Addresses that `may_reach` allows are asked though they are inside.
+    /// Creates a client. `allow_private` grants exceptions for non-public addresses.
     pub fn new(may_reach: Arc<MayReach>) -> Result<Web, WebError> {
-        // Where it is there already, it is the same.
+        // Fails only if the same provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let guard = Guard(may_reach);
         Ok(Web { poster: client(&guard, Follow::SameRequest)?, reader: client(&guard, Follow::All)?, guard })
     }
 
-    /// Posts JSON, and gives the JSON that is answered within this time.
+    /// Posts JSON and returns the JSON response, which must arrive within the time limit.
     pub async fn post(&self, url: &str, body: &Value, within: Duration) -> Result<Value, WebError> {
         let asked = self.poster.post(self.allowed(url)?).json(body).timeout(within);
         serde_json::from_slice(&read(asked, ANSWER_MAX).await?).map_err(|_| WebError::Answer)
     }
 
-    /// The text of a calendar there, for whom it lets in by this name and password. With a `query` it is asked by CalDAV (RFC 4791 section 7.8).
+    /// Fetches a calendar, with HTTP Basic authentication if `auth` is set. With a `query`, sends a CalDAV REPORT (RFC
+    /// 4791 section 7.8).
     pub async fn calendar(
         &self,
         url: &str,
@@ -96,7 +97,7 @@ fn client(guard: &Guard, follow: Follow) -> Result<Client, WebError> {
         let policy = redirect::policy(follow, move |url| hops.allows_url(url));
         Client::builder().no_proxy().redirect(policy).dns_resolver(Arc::new(guard.clone()))
     };
-    // A machine without any CA's certificates can still speak plain HTTP.
+    // A host without CA certificates can still use plain HTTP.
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| silent(&error))
 }
 
@@ -115,7 +116,7 @@ async fn read(asked: RequestBuilder, longest: usize) -> Result<Vec<u8>, WebError
     Ok(answer)
 }
 
-/// What is behind it, without the URL.
+/// Converts an error to its root cause, which does not include the URL.
 fn silent(error: &reqwest::Error) -> WebError {
     let mut cause: &dyn std::error::Error = error;
     while let Some(deeper) = cause.source() {
@@ -123,7 +124,7 @@ fn silent(error: &reqwest::Error) -> WebError {
     }
     match cause.downcast_ref::<Inside>() {
         Some(_) => WebError::Inside,
-        None if error.is_timeout() => WebError::Silent("it does not answer in time".to_owned()),
+        None if error.is_timeout() => WebError::Silent("the request timed out".to_owned()),
         None => WebError::Silent(cause.to_string()),
     }
 }
@@ -132,7 +133,7 @@ fn silent(error: &reqwest::Error) -> WebError {
 struct Guard(Arc<MayReach>);
 
 #[derive(Debug, thiserror::Error)]
-#[error("all its addresses are inside")]
+#[error("the host has only private addresses")]
 struct Inside;
 
 impl Guard {
@@ -159,7 +160,8 @@ impl Resolve for Guard {
     }
 }
 
-/// Whether anybody in the world may have this address (RFC 6890). One that leads through a translator counts as what is behind it.
+/// Whether an address is globally routable (RFC 6890). NAT64 and 6to4 addresses are judged by their embedded IPv4
+/// address.
 fn is_public(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => is_public_v4(address),
@@ -171,7 +173,7 @@ fn is_public(address: IpAddr) -> bool {
             match address.segments() {
                 [0x64, 0xff9b, 0, 0, 0, 0, high, low] => embedded(high, low),
                 [0x2002, high, low, ..] => embedded(high, low),
-                // Teredo, which hides what it leads to, and what is for documentation.
+                // Teredo, which obscures its destination, and the documentation prefix.
                 [0x2001, 0 | 0xdb8, ..] => false,
                 _ => is_unicast(address),
             }
@@ -179,7 +181,7 @@ fn is_public(address: IpAddr) -> bool {
     }
 }
 
-/// Of the addresses that are given out (RFC 4291 section 2.4).
+/// Whether the address is in the allocated global unicast range (RFC 4291 section 2.4).
 fn is_unicast(address: Ipv6Addr) -> bool {
     address.segments()[0] & 0xe000 == 0x2000
 }
@@ -252,9 +254,9 @@ mod tests {
         for host in ["localhost", "127.0.0.1", "[::ffff:127.0.0.1]", "2130706433", "0x7f.1"] {
             let url = format!("http://{host}:{port}/");
             let asked = web.post(&url, &Value::Null, Duration::from_secs(5)).await;
-            assert!(matches!(asked, Err(WebError::Inside)), "{host}: {asked:?}");
+            assert!(matches!(asked, Err(WebError::Inside)), "{host} must be rejected as private");
         }
-        assert!(listener.accept().is_err(), "nobody has come");
+        assert!(listener.accept().is_err(), "no connection was attempted");
     }
 
     /// Redirects `/STATUS/URL` to that URL with that status. Answers any other path with the method, as JSON.

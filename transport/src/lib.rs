@@ -1,12 +1,12 @@
-//! Sockets and clocks: everything that Tandem hears and says outside of its own cluster, and what time it is.
+//! Sockets and clocks: Tandem's SIP, RTP, DNS, outbound HTTP and SMTP traffic, and its time source.
 //!
-//! [`sip`] carries SIP messages over UDP and TCP as whole byte strings between a bounded channel and a [`sip::Path`]; it
-//! never looks into a message beyond its framing. [`rtp`] owns the media sockets on threads of its own and drives one
-//! `tandem_media` relay per session; packets never pass a mailbox. [`clock`] is the only place that reads a clock. [`names`] asks the DNS, [`web`] customers'
-//! servers, and [`mail`] hands e-mails over.
+//! [`sip`] moves whole SIP messages between a bounded channel and a [`sip::Path`] over UDP, TCP, TLS or WebSocket, and
+//! parses no more than framing needs. [`rtp`] owns the media sockets on dedicated threads and drives one `tandem_media`
+//! relay per session; packets never pass through an actor's mailbox. [`clock`] provides monotonic and wall-clock time.
+//! [`dns`] locates SIP servers, [`http`] calls tenants' servers, and [`smtp`] submits e-mail.
 //!
-//! The crate never knows tenants, calls or dialogs, and takes no decision but "this can't be carried": every queue and
-//! table has a limit, a refusal when it is full, and a counter.
+//! The crate knows nothing about tenants, calls or dialogs, and decides only whether a message can be carried. Every
+//! queue and table has a limit, a refusal when it is full, and a counter.
 //!
 //! Start reading at [`sip::SipTransport`] and [`rtp::Engine`].
 

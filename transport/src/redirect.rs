@@ -13,7 +13,7 @@ const HOPS_MAX: usize = 5;
 pub enum Follow {
     /// Only those that keep method and body: 307 and 308.
     SameRequest,
-    /// All. For clients that only read.
+    /// All redirects, for clients that only read.
     All,
 }
 
@@ -30,7 +30,7 @@ pub fn policy(follow: Follow, allowed: impl Fn(&Url) -> bool + Send + Sync + 'st
     })
 }
 
-/// Where a redirect that was not followed points, without credentials and query.
+/// The target of a redirect that was not followed, without credentials and query.
 pub fn location(response: &Response) -> Option<String> {
     let location = response.headers().get(header::LOCATION).filter(|_| response.status().is_redirection())?;
     let url = response.url().join(location.to_str().ok()?).ok()?;

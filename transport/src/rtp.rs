@@ -1,9 +1,9 @@
-//! RTP: worker threads that own the media sockets, and the handles by which calls direct them.
+//! The media engine: worker threads that own the RTP sockets, and the handles through which calls control them.
 //!
-//! [`Engine::open`] takes a pair of ports per end and gives a [`Session`]; [`Session::apply`] hands its worker a media
-//! plan. A session lives until it is closed, whoever holds its handle: the actor of a call may die and find it again by
-//! id ([`Engine::session`]). Packets pass no mailbox, no lock and no allocation: each worker runs the relay machines of
-//! its sessions straight off `epoll`.
+//! [`Engine::open`] allocates a port pair per end and returns a [`Session`]; [`Session::apply`] sends a media plan to
+//! its worker. A session lives until it is closed, regardless of its handles, so a restarted call actor can find it
+//! again by ID ([`Engine::session`]). Relaying a packet involves no mailbox, lock or allocation: each worker runs its
+//! sessions' relays directly from `epoll`.
 
 mod counters;
 mod dtls;
@@ -37,109 +37,109 @@ use worker::{Control, WorkerHandle};
 pub use counters::RtpCounters;
 pub use session::{Closing, Refused, Session, SessionCounters, SessionId};
 
-/// Where the media events of an engine arrive.
+/// Receives the media events of an engine.
 pub type EventReceiver = mpsc::Receiver<Event>;
 
-/// How long a pair of ports rests before it is given out again, so that a late packet of the old call meets nobody.
+/// How long a released port pair stays unused, so that late packets of the old call do not reach a new one.
 const COOL_DOWN: Duration = Duration::from_secs(5);
-/// Events waiting for their consumer.
+/// Capacity of the event queue.
 const EVENTS_MAX: usize = 4096;
 
-/// The media sockets of a node.
+/// The configuration of a node's media engine.
 #[derive(Debug, Clone)]
 pub struct RtpConfig {
     /// Address that the sockets are bound to.
     pub listen: IpAddr,
-    /// Address that session descriptions name.
+    /// Address to advertise in SDP.
     pub advertise: IpAddr,
-    /// Ports to use; RTP takes the even ones, RTCP the odd ones above them.
+    /// The port range. RTP uses the even ports, and RTCP the odd port above each.
     pub ports: RangeInclusive<u16>,
     /// Worker threads.
     pub workers: usize,
-    /// How long nobody may send before [`Event::Silent`].
+    /// The media timeout: how long all ends may be silent before [`Event::Silent`].
     pub silence: Duration,
-    /// Of it the certificate is made by which browsers know the switch: nodes with the same one seem the same to them.
+    /// The secret from which the DTLS certificate is derived. Nodes that share it have the same fingerprint.
     pub identity: [u8; 32],
 }
 
-/// What a session reports by itself.
+/// An asynchronous event from a session.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// No end of the session has sent anything for [`RtpConfig::silence`] although its plan watches for that. Once per
-    /// silence and plan.
+    /// Media timeout: no end has sent anything for [`RtpConfig::media_timeout`], and the plan enables detection.
+    /// Reported once per silence and plan.
     Silent {
-        /// Which session.
+        /// The session.
         session: SessionId,
-        /// For how long it has been silent.
+        /// The duration of the silence.
         since_ms: u64,
     },
-    /// One end has sent nothing for a third of [`RtpConfig::silence`], although it may and the plan watches for that. Again for each
-    /// third that passes.
+    /// One end that may send has been silent for a third of [`RtpConfig::media_timeout`], and the plan enables
+    /// detection. Repeated after each further third.
     EndSilent {
-        /// Which session.
+        /// The session.
         session: SessionId,
-        /// Which end.
+        /// The silent end.
         end: EndId,
-        /// For how long it has been silent.
+        /// The duration of the silence.
         since_ms: u64,
     },
-    /// The session met a fault of ours and was closed.
+    /// The session panicked and was closed.
     Failed {
-        /// Which session.
+        /// The session.
         session: SessionId,
     },
-    /// A browser and we have agreed on keys. Nobody has asked yet whether it is the right one.
+    /// A DTLS handshake has completed. The receiver must still check the certificate against the SDP fingerprint.
     Handshake {
-        /// Which session.
+        /// The session.
         session: SessionId,
-        /// Its end.
+        /// The browser's end.
         end: EndId,
-        /// SHA-256 of its certificate.
+        /// The SHA-256 fingerprint of the browser's certificate.
         certificate: [u8; 32],
-        /// The keys.
+        /// The SRTP keys.
         keys: Keys,
     },
-    /// A node of the session's plan has something to say.
+    /// An event from one of the session's processors.
     Node {
-        /// Which session.
+        /// The session.
         session: SessionId,
-        /// What.
+        /// The event.
         event: tandem_media::processor::Event,
     },
 }
 
-/// Why the engine does not start.
+/// The reason why the engine failed to start.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StartError {
-    /// The range holds no even port with an odd one above it.
-    #[error("the port range {0:?} holds no pair")]
+    /// The range contains no even port followed by an odd one.
+    #[error("the port range {0:?} contains no RTP/RTCP port pair")]
     NoPorts(RangeInclusive<u16>),
-    /// The kernel refused.
-    #[error("a worker could not start: {0}")]
+    /// A system call failed.
+    #[error("a media worker could not start: {0}")]
     Io(ErrorKind),
-    /// Browsers could not be served.
-    #[error("no certificate for browsers: {0}")]
+    /// The DTLS certificate could not be generated.
+    #[error("cannot generate the DTLS certificate for WebRTC: {0}")]
     Certificate(String),
 }
 
-/// Why a session or an end is not opened.
+/// The reason why a session or an end could not be opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
-    /// Every pair is in use or rests.
-    #[error("no ports left")]
+    /// Every port pair is in use or cooling down.
+    #[error("no free RTP ports")]
     NoPorts,
-    /// More ends than a session may have.
+    /// The session would exceed its limit of ends.
     #[error("too many ends")]
     TooManyEnds,
     /// The session was closed.
     #[error("the session is closed")]
     Closed,
-    /// The kernel refused.
-    #[error("no socket: {0}")]
+    /// A system call failed.
+    #[error("cannot open an RTP socket: {0}")]
     Io(ErrorKind),
 }
 
-/// The media engine of a node. Clones share it; it stops when the last clone and the last session handle are gone.
+/// The media engine of a node. Clones share it; it stops when the last clone and session handle are dropped.
 #[derive(Debug, Clone)]
 pub struct Engine {
     shared: Arc<EngineShared>,
@@ -199,7 +199,7 @@ impl Engine {
         Ok((Self { shared: Arc::new(shared) }, receiver))
     }
 
-    /// Opens a session with ends 0 to `ends - 1`, each with ports of its own. It relays nothing before a plan is
+    /// Opens a session with ends 0 to `ends - 1`, each with its own port pair. It relays nothing until a plan is
     /// applied.
     pub fn open(&self, ends: usize) -> Result<Session, OpenError> {
         if ends > ENDS_MAX {
@@ -217,7 +217,7 @@ impl Engine {
         Ok(Session::new(session, Arc::clone(&self.shared)))
     }
 
-    /// SHA-256 of the certificate by which browsers know the switch.
+    /// The SHA-256 fingerprint of the DTLS certificate.
     pub fn fingerprint(&self) -> [u8; 32] {
         self.shared.fingerprint
     }
@@ -235,7 +235,7 @@ impl Engine {
         ids
     }
 
-    /// What was relayed and dropped so far, and what is free.
+    /// The current traffic counters and the number of free port pairs.
     pub fn counters(&self) -> RtpCounters {
         let ports_free = lock(&self.shared.ports).free_len();
         RtpCounters { ports_free, ..self.shared.counters.read() }
@@ -243,12 +243,12 @@ impl Engine {
 }
 
 impl EngineShared {
-    /// Takes a pair of ports and binds it.
+    /// Allocates and binds a port pair.
     fn bind_end(&self) -> Result<EndSockets, OpenError> {
         EndSockets::bind(&self.ports, self.clock.monotonic_us())
     }
 
-    /// All or none: what was taken before one fails is given back.
+    /// Binds all ends or none: on failure, the ports already allocated are released.
     fn bind_ends(&self, ends: usize) -> Result<Vec<EndSockets>, OpenError> {
         let mut bound = Vec::with_capacity(ends);
         for _ in 0..ends {
@@ -265,7 +265,7 @@ impl EngineShared {
 
     fn give_back(&self, bound: Vec<EndSockets>) {
         let ports: Vec<u16> = bound.iter().map(EndSockets::port).collect();
-        // Closed first: whoever takes a pair binds it at once.
+        // Close the sockets first, because the next user of a pair binds it immediately.
         drop(bound);
         let now_us = self.clock.monotonic_us();
         let mut pool = lock(&self.ports);
@@ -299,13 +299,13 @@ impl Drop for EngineShared {
     }
 }
 
-/// Locks what is whole between any two statements, so a panic elsewhere does not matter.
+/// Locks a mutex and ignores poisoning. The protected data is consistent between any two statements.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn random() -> u64 {
-    getrandom::u64().expect("the kernel has randomness once the machine is up")
+    getrandom::u64().expect("getrandom does not fail after boot")
 }
 
 fn seed() -> StreamSeed {
@@ -313,7 +313,7 @@ fn seed() -> StreamSeed {
     let [i, j, ..] = random().to_be_bytes();
     StreamSeed {
         ssrc: u32::from_be_bytes([a, b, c, d]),
-        // The upper half is left free: a stream that starts near its wrap upsets old receivers and recorders.
+        // Start in the lower half: an early sequence wrap confuses old receivers and recorders.
         sequence: u16::from_be_bytes([i & 0x7f, j]),
         timestamp: u32::from_be_bytes([e, f, g, h]),
     }

@@ -1,10 +1,10 @@
-//! SIP over UDP, TCP, TLS and WebSockets: whole messages in and out, on paths.
+//! SIP over UDP, TCP, TLS and WebSocket: sends and receives whole messages on [`Path`]s.
 //!
-//! What arrives goes into one bounded channel as [`Incoming`]. A UDP message that finds it full is dropped and counted
-//! (its sender repeats it); a TCP reader waits, so the peer is slowed down. What is sent never waits: [`SipTransport::send`]
-//! hands it to the socket or the connection's bounded queue, or refuses.
+//! Received messages go into one bounded channel as [`Incoming`]. If it is full, a UDP message is dropped and counted
+//! (the sender retransmits), and a TCP reader waits, which applies backpressure. [`SipTransport::send`] never blocks:
+//! it passes the message to the socket or to the connection's bounded queue, or returns an error.
 //!
-//! Authority is asked in one place, [`Gate`], just before the system call.
+//! Fencing is checked in one place, [`Gate`], just before the system call.
 
 mod connection;
 mod connections;
@@ -45,16 +45,16 @@ pub use stream::Stream;
 pub use tandem_sip::Transport;
 pub use tls::Certificate;
 
-/// Where to listen, and the limits.
+/// Listen addresses and limits.
 #[derive(Debug, Clone, Default)]
 pub struct SipConfig {
-    /// UDP addresses. Port 0 takes any free one.
+    /// UDP addresses. Port 0 selects a free port.
     pub udp: Vec<SocketAddr>,
     /// TCP addresses.
     pub tcp: Vec<SocketAddr>,
-    /// Addresses for TLS.
+    /// TLS addresses.
     pub tls: Vec<SocketAddr>,
-    /// What is shown there.
+    /// The server certificate for TLS.
     pub certificate: Certificate,
     /// Limits of queues and tables.
     pub limits: Limits,
@@ -63,107 +63,109 @@ pub struct SipConfig {
 /// Limits of queues and tables.
 #[derive(Debug, Clone)]
 pub struct Limits {
-    /// Connections at a time.
+    /// Maximum number of connections.
     pub connections_max: usize,
-    /// Connections at a time from one address.
+    /// Maximum number of connections per source IP address.
     pub connections_per_source_max: usize,
-    /// Connections at a time for whose far ends nobody has vouched ([`SipTransport::vouch`]); when there are more, one of these goes.
+    /// Maximum number of unauthenticated connections (see [`SipTransport::mark_authenticated`]). Beyond it, one of them
+    /// is evicted.
     pub strangers_max: usize,
-    /// Such a connection is closed after this.
+    /// A connection that is still unauthenticated after this time is closed.
     pub stranger_timeout: Duration,
     /// A connection without a message or keep-alive for this long is closed.
     pub idle_timeout: Duration,
-    /// A connection on which a message has begun and is not whole after this long is closed, however it drips.
+    /// A connection is closed if a started message is incomplete after this time, even if data keeps trickling in.
     pub message_timeout: Duration,
-    /// A peer that takes nothing of a message for this long is closed.
+    /// A connection is closed if a write makes no progress for this long.
     pub write_timeout: Duration,
-    /// How long a connection may take to come about.
+    /// Timeout for establishing a connection, including the TLS handshake.
     pub connect_timeout: Duration,
-    /// Octets of one message, either way.
+    /// Maximum message size in octets, in either direction.
     pub message_octets_max: usize,
-    /// Messages waiting on one connection.
+    /// Capacity of each connection's send queue, in messages.
     pub write_queue_max: usize,
-    /// Messages waiting for the consumer.
+    /// Capacity of the incoming channel, in messages.
     pub incoming_max: usize,
-    /// Receive buffer of each UDP socket, as asked of the kernel.
+    /// The receive buffer size requested for each UDP socket.
     pub receive_buffer_octets: usize,
 }
 
-/// What arrives.
+/// An event from the transport.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Incoming {
     /// One message, framed and not yet parsed.
     Message {
-        /// Where it came from, and where an answer goes.
+        /// The path on which it arrived, and on which to respond.
         path: Path,
         /// The message.
         bytes: Bytes,
     },
-    /// A connection has ended, or never came about. Messages that were queued on it are lost.
+    /// A connection has closed or could not be established. Its queued messages are lost.
     Closed {
         /// The connection.
         path: Path,
-        /// Why.
+        /// The reason.
         reason: CloseReason,
     },
 }
 
-/// Why a connection ended.
+/// The reason why a connection closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CloseReason {
     /// The peer closed it.
     ByPeer,
-    /// We did.
+    /// This node closed it.
     ByUs,
-    /// Nothing came for too long.
+    /// The idle timeout expired.
     Idle,
-    /// A message that had begun did not come whole in time.
+    /// A started message was not completed in time.
     Partial,
-    /// The peer took nothing for too long.
+    /// The peer stopped reading for too long.
     Stalled,
-    /// The stream can't be cut into messages.
+    /// The stream could not be framed into messages.
     Framing,
-    /// It could not be opened.
+    /// The connection could not be established.
     Unreachable,
     /// The socket failed.
     Failed,
-    /// The epoch under which this node spoke ended, and the peer had not acknowledged all of it.
+    /// This node's lease epoch ended with data still unacknowledged, or the connection was evicted while
+    /// unauthenticated.
     Lapsed,
 }
 
-/// Why a message was not sent.
+/// The reason why a message was not sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SendError {
-    /// The connection is gone, or the path's socket is not ours.
+    /// The connection is closed, or the path's local socket does not exist.
     #[error("the path is closed")]
     Closed,
     /// The connection's queue or the socket's buffer is full.
     #[error("the path is congested")]
     Full,
-    /// Longer than allowed, or than a datagram can be.
+    /// The message exceeds the size limit or the maximum datagram size.
     #[error("the message is too long")]
     TooLarge,
-    /// This node may not speak now (see [`Gate`]).
-    #[error("no authority to send")]
+    /// This node is fenced (see [`Gate`]).
+    #[error("this node is fenced and may not send")]
     Fenced,
-    /// The kernel refused.
+    /// A system call failed.
     #[error("the socket failed: {0}")]
     Io(io::ErrorKind),
 }
 
-/// Why no connection is opened.
+/// The reason why a connection was not opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ConnectError {
-    /// As many as allowed, altogether or to that address.
+    /// The total or per-address connection limit is reached.
     #[error("too many connections")]
     TooMany,
-    /// No TCP address of ours is of the remote's family.
-    #[error("no local address of that family")]
+    /// No local TCP or TLS address has the remote address's family.
+    #[error("no local TCP or TLS address in the peer's address family")]
     NoLocalAddress,
-    /// What should stand in the other's certificate is neither a host name nor an address.
-    #[error("no name that a certificate can have")]
+    /// The expected certificate name is neither a host name nor an IP address.
+    #[error("invalid TLS server name")]
     NoName,
-    /// The kernel refused.
+    /// A system call failed.
     #[error("the socket failed: {0}")]
     Io(io::ErrorKind),
 }
@@ -178,7 +180,7 @@ pub struct SipTransport {
 struct Shared {
     udp: UdpSockets,
     connections: Connections,
-    /// The node's own, which it always has.
+    /// The node's own permanent addresses.
     udp_locals: Vec<SocketAddr>,
     tcp_locals: Vec<SocketAddr>,
     tls_locals: Vec<SocketAddr>,
@@ -188,7 +190,7 @@ struct Shared {
     held: Mutex<Vec<Held>>,
 }
 
-/// An address that this node holds for a while, with its TCP listeners.
+/// A service address that this node currently holds, with its TCP and TLS listeners.
 #[derive(Debug)]
 struct Held {
     address: IpAddr,
@@ -196,12 +198,12 @@ struct Held {
 }
 
 impl SipTransport {
-    /// Binds every address, or none; nobody is asked before sending. To be called within a tokio runtime.
+    /// Binds all addresses or none, without fencing. Must be called within a tokio runtime.
     pub fn bind(config: SipConfig) -> io::Result<(Self, mpsc::Receiver<Incoming>)> {
         Self::bind_gated(config, Arc::new(OpenGate))
     }
 
-    /// Binds every address, or none; `gate` is asked before each write.
+    /// Binds all addresses or none. `gate` is checked before each write.
     pub fn bind_gated(
         config: SipConfig,
         gate: Arc<dyn Gate>,
@@ -246,8 +248,8 @@ impl SipTransport {
         Ok((Self { shared: Arc::new(shared) }, receiver))
     }
 
-    /// Listens at these addresses too, on the ports of the node's own, and no longer at those that it was told before. They need not
-    /// be on an interface yet. To be called within a tokio runtime.
+    /// Replaces the set of service addresses on which the node also listens, using its own port numbers. They need not
+    /// be assigned to an interface yet. Must be called within a tokio runtime.
     pub fn hold(&self, addresses: &[IpAddr]) {
         let shared = &self.shared;
         let mut held = shared.held.lock().unwrap_or_else(PoisonError::into_inner);
@@ -264,7 +266,7 @@ impl SipTransport {
         held.extend(new.into_iter().map(|address| Held { address, listeners: shared.listen_at(address) }));
     }
 
-    /// Sends one whole message, now or in its turn on the connection; never waits.
+    /// Sends one whole message, or queues it on its connection. Never blocks.
     pub fn send(&self, path: &Path, message: Bytes) -> Result<(), SendError> {
         match path.transport {
             Transport::Udp => self.shared.udp.send(path, &message),
@@ -272,14 +274,15 @@ impl SipTransport {
         }
     }
 
-    /// The path to a remote address over UDP, from our first socket of its family.
+    /// The UDP path to a remote address, from the first local socket of the same family.
     pub fn udp_path(&self, remote: SocketAddr) -> Option<Path> {
         let local = self.shared.udp_locals.iter().find(|local| local.is_ipv4() == remote.is_ipv4())?;
         Some(Path { transport: Transport::Udp, local: *local, remote, connection: 0 })
     }
 
-    /// The connection to a remote address: the one there is, or a new one, on which messages wait until it is open. If
-    /// it can't be opened, [`Incoming::Closed`] says so. With a name it is one by TLS, to somebody whose certificate has that.
+    /// Returns the existing connection to a remote address, or opens one. Messages are queued until it is established,
+    /// and failure is reported as [`Incoming::Closed`]. With `name`, uses TLS and verifies the peer's certificate
+    /// against it.
     pub fn connect(&self, remote: SocketAddr, name: Option<&str>) -> Result<Path, ConnectError> {
         let locals = self.shared.tcp_locals.iter().chain(&self.shared.tls_locals);
         let local = locals.into_iter().find(|local| local.is_ipv4() == remote.is_ipv4());
@@ -288,41 +291,41 @@ impl SipTransport {
         self.shared.connections.connect(local, remote, name.transpose()?)
     }
 
-    /// Carries the messages of a WebSocket whose handshake is done ([RFC 7118](https://www.rfc-editor.org/rfc/rfc7118)); `read` came right
-    /// behind that.
+    /// Takes over a WebSocket after its HTTP upgrade ([RFC 7118](https://www.rfc-editor.org/rfc/rfc7118)). `read` holds
+    /// the octets already read past the handshake.
     pub fn adopt(&self, stream: impl Stream, read: Vec<u8>) {
         self.shared.connections.adopt(stream, read);
     }
 
-    /// Who is at the far end of a connection has proved who he is. Nothing happens for datagrams.
+    /// Records that a connection's peer has authenticated. Has no effect for UDP.
     pub fn vouch(&self, path: &Path) {
         if path.transport != Transport::Udp {
             self.shared.connections.vouch(path);
         }
     }
 
-    /// Closes one connection after what is queued on it.
+    /// Closes a connection after sending its queued messages.
     pub fn close(&self, path: &Path) {
         self.shared.connections.close(path);
     }
 
-    /// The node's own addresses that are bound, for either transport.
+    /// The node's own bound addresses for a transport.
     pub fn locals(&self, transport: Transport) -> Vec<SocketAddr> {
         match transport {
             Transport::Udp => self.shared.udp_locals.clone(),
             Transport::Tcp => self.shared.tcp_locals.clone(),
             Transport::Tls => self.shared.tls_locals.clone(),
-            // Others listen there, and hand them over.
+            // The HTTP server listens for WebSockets and passes them to `adopt`.
             Transport::Ws | Transport::Wss => Vec::new(),
         }
     }
 
-    /// What was carried, dropped and refused so far.
+    /// The current counters.
     pub fn counters(&self) -> SipCounters {
         SipCounters { connections: self.shared.connections.len(), ..self.shared.counters.read() }
     }
 
-    /// Stops listening, and closes each connection after what is queued on it.
+    /// Stops listening, and closes each connection after sending its queued messages.
     pub fn shutdown(&self) {
         self.shared.stop();
     }
@@ -332,7 +335,7 @@ impl Shared {
     /// Opens sockets at an address that may not be on an interface yet.
     fn listen_at(&self, address: IpAddr) -> Vec<AbortHandle> {
         let failed = |at: SocketAddr, transport, error: io::Error| {
-            tracing::error!(%at, transport, %error, "this node can't listen at a service address");
+            tracing::error!(%at, transport, %error, "cannot listen on a service address");
         };
         for port in ports(&self.udp_locals) {
             let at = SocketAddr::new(address, port);
@@ -365,7 +368,7 @@ fn ports(locals: &[SocketAddr]) -> BTreeSet<u16> {
     locals.iter().map(SocketAddr::port).collect()
 }
 
-/// Listeners at these addresses, and where they are.
+/// Binds TCP listeners and returns them with their local addresses.
 fn listen(at: &[SocketAddr], transport: &str) -> io::Result<(Vec<TcpListener>, Vec<SocketAddr>)> {
     let listen = |at: &SocketAddr| {
         listener::connections(*at, Presence::Now).map_err(|error| cannot_listen(*at, transport, &error))
@@ -375,7 +378,7 @@ fn listen(at: &[SocketAddr], transport: &str) -> io::Result<(Vec<TcpListener>, V
     Ok((listeners, locals))
 }
 
-/// A failure that names the address.
+/// Adds the address to a bind error.
 fn cannot_listen(at: SocketAddr, transport: &str, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{at}/{transport}: {error}"))
 }
@@ -389,7 +392,7 @@ impl Drop for Shared {
 impl Default for Limits {
     fn default() -> Self {
         Self {
-            // Two thirds of 100,000 phones: three nodes' share while one of them is down.
+            // Sized for 100,000 phones on three nodes with one node down: two thirds of them.
             connections_max: 66_000,
             connections_per_source_max: 1_000,
             strangers_max: 8_000,

@@ -1,4 +1,4 @@
-//! E-mails, handed to a server that takes them (SMTP, RFC 5321).
+//! Submits e-mail to an SMTP relay (RFC 5321).
 
 use std::time::Duration;
 
@@ -8,54 +8,54 @@ use lettre::transport::smtp::client::{Tls, TlsParameters};
 use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
 use mail_builder::MessageBuilder;
 
-/// A server that takes e-mails.
+/// An SMTP relay.
 #[derive(Debug, Clone)]
 pub struct Relay {
-    /// Name or address.
+    /// Host name or IP address.
     pub host: String,
-    /// Its port.
+    /// The port.
     pub port: u16,
-    /// How TLS is spoken.
+    /// The TLS mode.
     pub tls: MailTls,
-    /// Name and password.
+    /// User name and password.
     pub login: Option<(String, String)>,
 }
 
-/// When TLS begins.
+/// The TLS mode of an SMTP connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MailTls {
-    /// Never.
+    /// No TLS.
     None,
-    /// By STARTTLS, without which nothing is sent.
+    /// Mandatory STARTTLS: nothing is sent without it.
     Later,
-    /// With the connection.
+    /// Implicit TLS, from the start of the connection.
     AtOnce,
 }
 
-/// An e-mail with one file.
+/// An e-mail with one attachment.
 #[derive(Debug, Clone)]
 pub struct Letter {
-    /// `Message-ID`, with the angle brackets. Whoever gets a mail twice knows it by that.
+    /// The `Message-ID`, with angle brackets. Recipients use it to detect duplicates.
     pub id: String,
-    /// Who sends it.
+    /// The sender's address.
     pub from: String,
-    /// And by what name he is shown.
+    /// The sender's display name.
     pub from_name: String,
-    /// Who gets it.
+    /// The recipient's address.
     pub to: String,
-    /// What it is about.
+    /// The subject.
     pub subject: String,
-    /// What it says.
+    /// The plain-text body.
     pub text: String,
-    /// Name, media type and bytes of the file.
+    /// The attachment's name, media type and contents.
     pub file: (String, &'static str, Vec<u8>),
 }
 
 /// Why a mail was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum MailError {
-    /// The letter cannot be written as a message, for example because of a bad address.
-    #[error("this is no e-mail: {0}")]
+    /// The message cannot be built, for example because of a bad address.
+    #[error("cannot build the e-mail: {0}")]
     Letter(String),
     /// The server cannot be reached, or refuses the mail.
     #[error("{0}")]

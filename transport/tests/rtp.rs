@@ -18,12 +18,12 @@ const A: EndId = EndId(0);
 const B: EndId = EndId(1);
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Each test has an address of its own, so that the same ports never meet.
+/// Each test uses its own address, so that port ranges do not collide.
 fn engine(host: u8, ports: RangeInclusive<u16>, silence_ms: u64) -> (Engine, EventReceiver) {
     let listen = IpAddr::from([127, 0, 7, host]);
     let silence = Duration::from_millis(silence_ms);
     Engine::start(RtpConfig { listen, advertise: listen, ports, workers: 1, silence, identity: [7; 32] })
-        .expect("it starts")
+        .expect("the engine starts")
 }
 
 fn phone(host: u8) -> UdpSocket {
@@ -47,11 +47,11 @@ fn packet(sequence: u16) -> Vec<u8> {
         .expect("a header and 160 octets fit")
 }
 
-/// What a phone hears: SSRC, sequence, payload.
+/// Receives a packet and returns its SSRC, sequence number, payload and source address.
 fn hear(phone: &UdpSocket) -> (u32, u16, Vec<u8>, SocketAddr) {
     let mut buffer = [0; 2048];
-    let (len, from) = phone.recv_from(&mut buffer).expect("it is heard");
-    let reader = RtpReader::new(&buffer[..len]).expect("it is RTP");
+    let (len, from) = phone.recv_from(&mut buffer).expect("a packet arrives");
+    let reader = RtpReader::new(&buffer[..len]).expect("valid RTP");
     (reader.ssrc(), reader.sequence_number().into(), reader.payload().to_vec(), from)
 }
 
@@ -68,7 +68,7 @@ async fn two_phones_hear_each_other_wherever_they_really_are() {
     let (engine, _events) = engine(1, 21_000..=21_099, 60_000);
     let session = engine.open(2).expect("ports are free");
     let (alice, bob) = (phone(1), phone(2));
-    // Alice's description names an address behind a translator, where nobody is.
+    // Alice's SDP has an unreachable address behind NAT.
     let mut plan = bridge("127.0.9.9:9".parse().expect("a literal address"), address(&bob));
     plan.ends[0].signals_from = Some(address(&alice).ip());
     session.apply(plan).expect("taken");
@@ -98,7 +98,7 @@ async fn a_session_is_found_again_by_its_id_until_it_is_closed() {
     let session = engine.open(2).expect("ports are free");
     let (id, end) = (session.id(), local(&session, A));
     drop(session);
-    let found = engine.session(id).expect("it outlives its handles");
+    let found = engine.session(id).expect("the session outlives its handles");
     assert_eq!(local(&found, A), end);
     assert_eq!(engine.sessions(), [id]);
     found.close().await.expect("closed here");
@@ -161,13 +161,13 @@ async fn silence_is_told_once_and_a_held_call_may_be_silent() {
     let session = engine.open(2).expect("ports are free");
     session.apply(plan).expect("taken");
     let event = timeout(PATIENCE, of_all_ends(&mut events)).await.expect("in time");
-    let Event::Silent { session: id, since_ms } = event else { panic!("it failed") };
+    let Event::Silent { session: id, since_ms } = event else { panic!("expected a media timeout") };
     assert_eq!(id, session.id());
     assert!((300..3000).contains(&since_ms));
     assert!(timeout(Duration::from_millis(1300), of_all_ends(&mut events)).await.is_err());
 }
 
-/// The next event that is not about one end alone.
+/// The next event other than `EndSilent`.
 async fn of_all_ends(events: &mut EventReceiver) -> Event {
     loop {
         match events.recv().await.expect("the engine lives") {
@@ -229,7 +229,7 @@ async fn who_is_in_a_room_hears_the_others_whichever_worker_has_them() {
         silence: PATIENCE,
         identity: [7; 32],
     };
-    let (engine, _events) = Engine::start(config).expect("it starts");
+    let (engine, _events) = Engine::start(config).expect("the engine starts");
     let members: Vec<(UdpSocket, Session)> = (0..4)
         .map(|number| {
             let (phone, session) = (phone(20 + number), engine.open(1).expect("ports are free"));
@@ -248,7 +248,7 @@ async fn who_is_in_a_room_hears_the_others_whichever_worker_has_them() {
             (phone, session)
         })
         .collect();
-    // A sample of 8,064 all the time.
+    // A constant A-law sample.
     let said = 0xaa;
     for sequence in 0..50 {
         let mut packet = packet(sequence);
@@ -259,9 +259,9 @@ async fn who_is_in_a_room_hears_the_others_whichever_worker_has_them() {
     for (number, (phone, _)) in members.iter().enumerate() {
         let heard = (0..40).filter(|_| hear(phone).2.contains(&said)).count();
         if number == 0 {
-            assert_eq!(heard, 0, "he does not hear himself");
+            assert_eq!(heard, 0, "the speaker's own audio is not in its mix");
         } else {
-            assert!(heard > 25, "{number} heard him in {heard} of 40 packets");
+            assert!(heard > 25, "{number} heard the speaker in {heard} of 40 packets");
         }
     }
 }

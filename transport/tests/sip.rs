@@ -160,7 +160,7 @@ async fn a_connection_of_ours_carries_what_was_sent_before_it_was_open() {
     stream.write_all(OPTIONS).await.expect("written");
     assert_eq!(message(&mut incoming).await, (path, Bytes::from_static(OPTIONS)));
     transport.close(&Path { remote: path.local, ..path });
-    transport.send(&path, Bytes::from_static(OPTIONS)).expect("another path's end is not this one's");
+    transport.send(&path, Bytes::from_static(OPTIONS)).expect("closing another path leaves this one open");
     transport.close(&path);
     assert!(matches!(next(&mut incoming).await, Incoming::Closed { reason: CloseReason::ByUs, .. }));
 }
@@ -244,7 +244,7 @@ async fn a_peer_that_does_not_read_fills_its_queue_and_no_more() {
     assert_eq!(transport.counters().congested, 1);
 }
 
-/// Says what is far too much until no more is taken.
+/// Sends large messages until one is refused.
 async fn filled(transport: &SipTransport, path: &Path) -> SendError {
     for _ in 0..10_000 {
         match transport.send(path, Bytes::from(vec![b'x'; 60_000])) {

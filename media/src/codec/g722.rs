@@ -1,6 +1,7 @@
-//! G.722 (ITU-T): the lower of its two bands, which is all that a sound of 8 kHz has. The names of the tables are the recommendation's.
+//! ITU-T G.722, lower sub-band only: audio sampled at 8 kHz has no upper band. Table names follow the recommendation.
 
-/// What a code stands for, in thousandths of the scale: all six bits of it, and the four that both sides adapt by.
+/// Inverse quantizer outputs, relative to the scale factor: for all six bits of a code, and for the four bits that
+/// drive adaptation.
 const QM6: [i32; 64] = [
     -136, -136, -136, -136, -24808, -21904, -19008, -16704, -14984, -13512, -12280, -11192, -10232, -9360,
     -8576, -7856, -7192, -6576, -6000, -5456, -4944, -4464, -4008, -3576, -3168, -2776, -2400, -2032, -1688,
@@ -10,34 +11,34 @@ const QM6: [i32; 64] = [
 ];
 const QM4: [i32; 16] =
     [0, -20456, -12896, -8968, -6288, -4240, -2584, -1200, 20456, 12896, 8968, 6288, 4240, 2584, 1200, 0];
-/// The borders between the steps.
+/// Quantizer decision levels.
 const Q6: [i32; 30] = [
     0, 35, 72, 110, 150, 190, 233, 276, 323, 370, 422, 473, 530, 587, 650, 714, 786, 858, 940, 1023, 1121,
     1219, 1339, 1458, 1612, 1765, 1980, 2195, 2557, 2919,
 ];
-/// How the scale follows the code, and the scale by its logarithm.
+/// Scale factor adaptation: logarithmic multipliers, and the table that converts from logarithmic to linear.
 const WL: [i32; 8] = [-60, -30, 58, 172, 334, 538, 1198, 3042];
 const RL42: [usize; 16] = [0, 7, 6, 5, 4, 3, 2, 1, 7, 6, 5, 4, 3, 2, 1, 0];
 const ILB: [i32; 32] = [
     2048, 2093, 2139, 2186, 2233, 2282, 2332, 2383, 2435, 2489, 2543, 2599, 2656, 2714, 2774, 2834, 2896,
     2960, 3025, 3091, 3158, 3228, 3298, 3371, 3444, 3520, 3597, 3676, 3756, 3838, 3922, 4008,
 ];
-/// The upper band, as it is said to be silent.
+/// The upper sub-band bits that encode silence.
 const NO_UPPER_BAND: u8 = 0xc0;
 
-/// One side of the lower band: what was said so far foretells what comes.
+/// ADPCM state of the lower sub-band, for either the encoder or the decoder.
 #[derive(Debug, Clone)]
 pub(crate) struct Band {
-    /// What is foretold, and its part by the zeros.
+    /// The predictor output, and the contribution of its zero section.
     foretold: i32,
     by_zeros: i32,
-    /// The last values that were made out, and the last sums of those with the zeros' part.
+    /// The last two reconstructed and partially reconstructed signal values.
     made: [i32; 2],
     sums: [i32; 2],
     poles: [i32; 2],
     zeros: [i32; 6],
     differences: [i32; 6],
-    /// Logarithm of the scale, and the scale.
+    /// The logarithmic and the linear scale factor.
     log: i32,
     scale: i32,
 }
@@ -66,7 +67,7 @@ fn clamped(value: i32) -> i32 {
     value.clamp(i16::MIN.into(), i16::MAX.into())
 }
 
-/// Whether two values are on one side of zero, as a step up or down.
+/// Returns `size` if both values have the same sign, otherwise `-size`.
 fn step(one: i32, other: i32, size: i32) -> i32 {
     if (one < 0) == (other < 0) { size } else { -size }
 }
@@ -82,7 +83,7 @@ impl Band {
         let fits = |border: &i32| size < (border * self.scale) >> 12;
         let level = Q6.iter().skip(1).position(fits).unwrap_or(Q6.len() - 1) + 1;
         let level = u8::try_from(level).unwrap_or(0);
-        // Down from 63 and 62, then from 31; up from 61.
+        // Codes count down: 63, 62 and then from 31 for negative errors; from 61 for positive ones.
         let code = match (error < 0, level) {
             (true, 1 | 2) => 64 - level,
             (true, _) => 34 - level,
@@ -99,7 +100,7 @@ impl Band {
         sample(made.clamp(-16_384, 16_383) << 1)
     }
 
-    /// Both sides follow the code alike.
+    /// Updates the scale factor and the predictor. Encoder and decoder do this identically.
     fn adapt(&mut self, code: u8) {
         let short = usize::from(code >> 2);
         let difference = (self.scale * at(&QM4, short)) >> 15;

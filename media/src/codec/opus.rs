@@ -1,4 +1,4 @@
-//! Opus (RFC 6716), by libopus. What it refuses is silence.
+//! Opus (RFC 6716) through libopus. A frame that libopus rejects produces no audio.
 
 use std::fmt;
 
@@ -7,9 +7,9 @@ use opus::{Application, Bitrate, Channels};
 use crate::audio::RATE;
 use crate::processor::FRAME;
 
-/// More would be heard by nobody: the sound is of a telephone.
+/// A higher bit rate would not improve narrowband audio.
 const BITS_PER_SECOND: i32 = 20_000;
-/// Of ten. A frame takes a tenth of a millisecond.
+/// On a scale of 0 to 10. At this setting a frame takes about 0.1 ms to encode.
 const COMPLEXITY: i32 = 2;
 
 pub(crate) struct Decoder(Option<opus::Decoder>);
@@ -23,7 +23,7 @@ impl Decoder {
 
     pub(super) fn decode(&mut self, payload: &[u8], samples_max: usize, samples: &mut Vec<i16>) {
         samples.resize(samples_max, 0);
-        // An empty payload would ask it to make up what was lost.
+        // An empty payload would trigger packet loss concealment.
         let decoder = self.0.as_mut().filter(|_| !payload.is_empty());
         let length = decoder.and_then(|decoder| decoder.decode(payload, samples, false).ok());
         samples.truncate(length.unwrap_or(0));
@@ -34,7 +34,7 @@ impl Encoder {
     pub(super) fn new() -> Encoder {
         let encoder = opus::Encoder::new(RATE, Channels::Mono, Application::Voip).ok();
         Encoder(encoder.map(|mut encoder| {
-            // It works without these too.
+            // The encoder also works with its defaults, so errors are ignored.
             let _ = encoder.set_bitrate(Bitrate::Bits(BITS_PER_SECOND));
             let _ = encoder.set_complexity(COMPLEXITY);
             encoder

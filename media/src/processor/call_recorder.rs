@@ -1,4 +1,4 @@
-//! The recorder of two who talk: each has a channel of his own, and both have one clock, so that what was said together is heard together.
+//! Stereo call recording. Each party has its own channel, and one clock keeps the channels aligned.
 
 use std::collections::VecDeque;
 
@@ -7,11 +7,11 @@ use super::{Event, FRAME, FRAME_US, Frame, Heard, HeardKind, Node};
 use crate::g711::Law;
 use crate::plan::{EndId, NodePlan};
 
-/// So much is handed over at once: a second of both.
+/// Chunk size in octets: one second of both channels.
 const PIECE: usize = 16_000;
-/// Frames that came early wait, up to so many.
+/// Jitter buffer capacity in frames.
 const WAITING_MAX: usize = 10;
-/// Silence that is made up for after a standstill at most.
+/// Maximum length of the silence that is inserted after a stall.
 const LATE_MAX_US: u64 = 60_000_000;
 
 /// Records two ends.
@@ -30,7 +30,7 @@ impl Conversation {
         Conversation { of, recording, waiting, sound: Vec::with_capacity(PIECE), next_us: None }
     }
 
-    /// Takes 20 ms of both.
+    /// Appends 20 ms of both channels.
     fn take(&mut self, events: &mut VecDeque<Event>) {
         let [left, right] = self.waiting.each_mut().map(|waiting| waiting.take().unwrap_or([0; FRAME]));
         let both = left.into_iter().zip(right).flat_map(|(left, right)| [left, right]);
@@ -58,7 +58,7 @@ impl Node for Conversation {
         self.of.contains(&EndId::ROOM)
     }
 
-    /// It says nothing, and listens by the same clock.
+    /// Produces no frames; the 20 ms tick only drives the recording.
     fn speak(&mut self, now_us: u64, events: &mut VecDeque<Event>) -> Option<Frame> {
         let due_us = *self.next_us.get_or_insert(now_us);
         let mut due_us = due_us.max(now_us.saturating_sub(LATE_MAX_US));

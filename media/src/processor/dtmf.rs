@@ -1,4 +1,4 @@
-//! Digits of a far party: as events (RFC 4733) where both agreed on them, else by their tones.
+//! DTMF detection: RFC 4733 events if the remote party sends them, otherwise in-band tones.
 
 use std::collections::VecDeque;
 
@@ -9,19 +9,19 @@ use crate::plan::{EndId, NodePlan};
 /// Event codes 0 to 15 (RFC 4733 section 3.2).
 const DIGITS: [char; 16] = ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9', '*', '#', 'A', 'B', 'C', 'D'];
 
-/// The digit that an event's payload names.
+/// The digit in a `telephone-event` payload.
 pub(crate) fn named(payload: &[u8]) -> Option<char> {
     let code = payload.first().copied().map(usize::from);
     code.and_then(|code| DIGITS.get(code)).copied().filter(|_| payload.len() >= 4)
 }
 
-/// Hears the digits of one end.
+/// Detects the DTMF digits of one end.
 #[derive(Debug)]
 pub(super) struct Digits {
     of: EndId,
-    /// The timestamp of the last event: each has one of its own over all its packets.
+    /// The timestamp of the last event. All packets of one event share a timestamp.
     last: Option<u32>,
-    /// Somebody who sends events is not listened to for tones: some phones send both.
+    /// In-band detection stops once the party sends events, because some phones send both.
     sends_events: bool,
     tones: Tones,
 }

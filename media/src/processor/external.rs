@@ -1,4 +1,4 @@
-//! A program beside the session hears an end, and speaks to it.
+//! Exchanges the media of one end with an external program.
 
 use std::collections::VecDeque;
 
@@ -7,19 +7,19 @@ use super::{Event, FRAME, FRAME_US, Frame, Heard, HeardKind, Node};
 use crate::external::{T38, Wire};
 use crate::plan::{EndId, NodePlan};
 
-/// Frames that came early wait, up to so many. A machine bears no gap: what is late is waited for.
+/// Jitter buffer capacity in frames. It is large because a fax modem tolerates delay but not gaps.
 const WAITING_MAX: usize = 25;
-/// So many are there before the first is heard.
+/// Frames to buffer before playout starts.
 const FIRST: usize = 3;
 
-/// See the module.
+/// The processor for [`ProcessorPlan::External`].
 #[derive(Debug)]
 pub(super) struct Wired {
     end: EndId,
     wire: Option<Wire>,
     t38: Option<T38>,
     waiting: Waiting,
-    /// Frames that are waited for before it goes on.
+    /// Nonzero while the jitter buffer is refilling.
     missing: usize,
     next_us: Option<u64>,
     frames: u32,
@@ -30,7 +30,7 @@ impl Wired {
         Wired { end, wire, t38, waiting: Waiting::of(WAITING_MAX), missing: FIRST, next_us: None, frames: 0 }
     }
 
-    /// Moves its clock on by one frame, if one is due.
+    /// Advances the clock by one frame, if one is due.
     fn next_frame(&mut self, now_us: u64) -> Option<()> {
         let due_us = self.next_us.get_or_insert(now_us);
         (*due_us <= now_us).then(|| *due_us += FRAME_US)
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
     use crate::external::Speaks;
 
-    /// Says twice as loud what it hears.
+    /// Echoes its input at twice the amplitude.
     #[derive(Debug)]
     struct Louder;
 
@@ -114,6 +114,6 @@ mod tests {
             node.hear(heard, &mut events);
             said.push(node.speak(frame * FRAME_US, &mut events).unwrap().samples[0]);
         }
-        assert_eq!(said, [0, 0, 0, 2, 4, 6], "three wait for what may be late");
+        assert_eq!(said, [0, 0, 0, 2, 4, 6], "the first three frames fill the jitter buffer");
     }
 }

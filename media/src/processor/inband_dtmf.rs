@@ -1,31 +1,31 @@
-//! DTMF by its tones (ITU-T Q.23, Q.24): for phones that send their digits as sound.
+//! In-band DTMF detection (ITU-T Q.23, Q.24), for phones that send digits as audio.
 //!
-//! Each block of 25.6 ms is measured at the eight frequencies by Goertzel's filter. A digit is a pair, one low and one high, that has
-//! nearly all of the block's energy, in two blocks in a row.
+//! The Goertzel algorithm measures the eight frequencies in blocks of 25.6 ms. A digit is detected when one low and one
+//! high tone hold nearly all of the energy in two consecutive blocks.
 
-/// Samples in a block: the filters then fall best between the frequencies.
+/// Samples per block. At this size the DFT bins align best with the DTMF frequencies.
 const BLOCK: u32 = 205;
 const LOW: [f32; 4] = [697.0, 770.0, 852.0, 941.0];
 const HIGH: [f32; 4] = [1_209.0, 1_336.0, 1_477.0, 1_633.0];
 const KEYS: [[char; 4]; 4] =
     [['1', '2', '3', 'A'], ['4', '5', '6', 'B'], ['7', '8', '9', 'C'], ['*', '0', '#', 'D']];
 
-/// The least level of each tone, in samples: -30 dBm0 or so.
+/// Minimum amplitude of each tone: about -30 dBm0.
 const LEVEL_MIN: f32 = 500.0;
-/// One tone may be so many times as strong as the other (8 dB).
+/// Maximum twist: the power ratio between the two tones (8 dB).
 const TWIST_MAX: f32 = 6.3;
-/// The pair's part of all that is heard. Speech has its energy everywhere.
+/// Minimum fraction of the total energy in the two tones. Speech spreads its energy more widely.
 const SHARE_MIN: f32 = 0.8;
 
-/// Listens for digits, one sample after the other.
+/// Detects DTMF tones, one sample at a time.
 #[derive(Debug, Default)]
 pub(super) struct Tones {
     filters: [[Filter; 4]; 2],
     energy: f32,
     count: u32,
-    /// Of the last block.
+    /// The digit in the previous block.
     before: Option<char>,
-    /// Told, and still heard.
+    /// The digit that has been reported and is still present.
     told: Option<char>,
 }
 
@@ -54,7 +54,7 @@ fn coefficient(hz: f32) -> f32 {
 }
 
 impl Tones {
-    /// The digit that has begun with this sample's block.
+    /// Processes one sample. Returns a digit if the sample completes the block that confirms it.
     pub(super) fn hear(&mut self, sample: i16) -> Option<char> {
         let sample = f32::from(sample);
         self.energy += sample * sample;
@@ -88,7 +88,7 @@ impl Tones {
     }
 }
 
-/// Which of four, and its power.
+/// The index and power of the strongest of four tones.
 fn strongest(filters: &[Filter; 4], tones: [f32; 4]) -> Option<(usize, f32)> {
     let powers = filters.iter().zip(tones).map(|(filter, hz)| filter.power(coefficient(hz))).enumerate();
     powers.max_by(|(_, one), (_, other)| one.total_cmp(other))
@@ -98,7 +98,7 @@ fn strongest(filters: &[Filter; 4], tones: [f32; 4]) -> Option<(usize, f32)> {
 mod tests {
     use super::*;
 
-    /// A key for so many ms, and as long a pause.
+    /// A DTMF tone of `ms` milliseconds, followed by an equally long pause.
     fn key(key: char, ms: u32, level: f32) -> Vec<i16> {
         let (row, column) =
             (0..16).map(|at| (at / 4, at % 4)).find(|(row, column)| KEYS[*row][*column] == key).unwrap();

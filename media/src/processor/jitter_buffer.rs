@@ -1,10 +1,10 @@
-//! Sound that came, until its turn.
+//! A simple FIFO jitter buffer for decoded audio.
 
 use std::collections::VecDeque;
 
 use super::FRAME;
 
-/// What a far party said and nobody has heard yet. What is too much is dropped, for it would stay behind for good.
+/// Received samples that have not been consumed yet. On overflow the oldest are dropped, which bounds the delay.
 #[derive(Debug)]
 pub(super) struct Waiting {
     samples: VecDeque<i16>,
@@ -12,7 +12,7 @@ pub(super) struct Waiting {
 }
 
 impl Waiting {
-    /// Of so many frames.
+    /// Creates a buffer with a capacity in frames.
     pub(super) fn of(frames: usize) -> Waiting {
         Waiting { samples: VecDeque::with_capacity(frames * FRAME), max: frames * FRAME }
     }
@@ -23,12 +23,12 @@ impl Waiting {
         self.samples.drain(..too_many);
     }
 
-    /// So many whole frames are there.
+    /// The number of complete frames in the buffer.
     pub(super) fn frames(&self) -> usize {
         self.samples.len() / FRAME
     }
 
-    /// The next 20 ms.
+    /// Removes and returns the next 20 ms.
     pub(super) fn take(&mut self) -> Option<[i16; FRAME]> {
         (self.samples.len() >= FRAME).then(|| {
             let mut said = [0; FRAME];

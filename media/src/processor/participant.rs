@@ -1,4 +1,4 @@
-//! A seat: the far party of an end takes part in a [room](crate::conference).
+//! Connects the remote party of one end to a [conference](crate::conference).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -8,14 +8,14 @@ use super::{Event, FRAME, Heard, HeardKind, Node};
 use crate::conference::Room;
 use crate::plan::{EndId, Hears, NodePlan, RoomId, Says, Sound};
 
-/// Frames that came early wait, up to so many.
+/// Jitter buffer capacity in frames.
 const WAITING_MAX: usize = 4;
-/// Whoever is no louder than this says nothing: rooms are full of breath.
+/// Noise gate: audio that peaks at or below this amplitude is left out of the mix.
 const QUIET: u16 = 200;
-/// So many frames he is listened to after his last word.
+/// Frames for which the noise gate stays open after the last speech.
 const LINGERS: u32 = 25;
 
-/// One who takes part.
+/// One conference participant.
 #[derive(Debug)]
 pub(crate) struct Seat {
     pub(crate) end: EndId,
@@ -24,14 +24,14 @@ pub(crate) struct Seat {
     hears: Hears,
     chimes: bool,
     waiting: Waiting,
-    /// What he says now.
+    /// The participant's contribution to the current frame.
     said: Option<[i16; FRAME]>,
-    /// For so many frames more he is heard.
+    /// Frames until the noise gate closes.
     lingers: u32,
-    /// Counts what he was told.
+    /// The number of frames sent to the participant.
     frames: u32,
     is_due: bool,
-    /// What he is called, until the others have heard it.
+    /// The recorded name, until it is queued for announcement.
     name: Option<Arc<[i16]>>,
 }
 
@@ -57,7 +57,7 @@ impl Seat {
         }
     }
 
-    /// Says what it has for the next 20 ms.
+    /// Adds the participant's next 20 ms to the mix.
     pub(crate) fn say(&mut self, room: &mut Room) {
         self.said = self.waiting.take();
         let is_loud = self.said.iter().flatten().any(|sample| sample.unsigned_abs() > QUIET);
@@ -68,7 +68,7 @@ impl Seat {
         self.is_due = self.hears != Hears::Nothing;
     }
 
-    /// Whether he has not heard yet what was said last; then its number, and he has.
+    /// Returns the next frame number if the current mix has not been sent to the participant yet, and marks it as sent.
     pub(crate) fn turn(&mut self) -> Option<u32> {
         std::mem::take(&mut self.is_due).then(|| {
             self.frames = self.frames.wrapping_add(1);
@@ -76,11 +76,11 @@ impl Seat {
         })
     }
 
-    /// What he alone hears; `None`: the same as all who say nothing.
+    /// The participant's individual mix, or `None` if it gets the mix that silent participants share.
     pub(crate) fn heard(&self, room: &Room) -> Option<[i16; FRAME]> {
         let hears_asides = self.hears == Hears::Asides;
         match &self.said {
-            // Nobody hears himself.
+            // Subtract the participant's own audio.
             Some(own) if hears_asides || self.says == Says::All => Some(room.without(own, hears_asides)),
             _ => hears_asides.then(|| room.all(true)),
         }
@@ -88,7 +88,7 @@ impl Seat {
 }
 
 impl Node for Seat {
-    /// Who stays goes on without a gap.
+    /// A participant that stays in the same conference continues without a gap.
     fn follow(&mut self, plan: &NodePlan) -> bool {
         let NodePlan::Seat { end, room, says, hears, chimes, .. } = plan else { return false };
         if (*end, room) != (self.end, &self.room) {

@@ -1,19 +1,19 @@
-//! The player: clips, and silence between them. It never pauses, for carriers end calls in which nothing is heard.
+//! Plays clips, and silence between them. The stream never pauses, because carriers drop calls without RTP.
 
 use std::collections::VecDeque;
 
 use super::{Event, FRAME, FRAME_US, Frame, Node};
 use crate::plan::{Clip, EndId, NodePlan};
 
-/// Frames that are made up for at once, when the clock was late. What is later than that is left out.
+/// Maximum number of frames sent in a burst to catch up. After a longer delay the clock is reset instead.
 const LATE_MAX: u64 = 5;
 
-/// Speaks to one end.
+/// Plays audio to one end.
 #[derive(Debug)]
 pub(super) struct Player {
     to: EndId,
     clip: Option<Clip>,
-    /// Which sound of the clip, and which sample of that.
+    /// The playback position: segment index and sample index.
     at: (usize, usize),
     is_told: bool,
     next_us: Option<u64>,
@@ -25,10 +25,10 @@ impl Player {
         Player { to, clip, at: (0, 0), is_told: false, next_us: None, frames: 0 }
     }
 
-    /// The next sample; `None` behind the end of the clip.
+    /// The next sample, or `None` after the end of the clip.
     fn sample(&mut self) -> Option<i16> {
         let clip = self.clip.as_ref()?;
-        // Each sound is looked at once, and the first twice where the clip repeats.
+        // Visits each segment at most once, and the first one twice if the clip repeats.
         for _ in 0..=clip.sounds.len() {
             let samples = clip.sounds.get(self.at.0)?.samples.as_deref().unwrap_or_default();
             if let Some(sample) = samples.get(self.at.1) {
@@ -84,7 +84,8 @@ mod tests {
         Some(Clip { id, sounds: sounds.iter().map(sound).collect(), repeats })
     }
 
-    /// How many samples are heard in each frame of so many, and in which frame the clip's end is told.
+    /// Plays `frames` frames. Returns the number of non-silent samples in each, and the frame that reported the clip's
+    /// end.
     fn heard(player: &mut Player, frames: u64) -> (Vec<usize>, Option<usize>) {
         let (mut events, mut told) = (VecDeque::new(), None);
         let heard = (0..frames).map(|number| {

@@ -1,4 +1,4 @@
-//! The recorder: what a far party says, second by second, in mu-law.
+//! Records one remote party as mu-law, in chunks of one second.
 
 use std::collections::VecDeque;
 
@@ -7,9 +7,9 @@ use crate::audio::SECONDS_MAX;
 use crate::g711::Law;
 use crate::plan::{EndId, NodePlan};
 
-/// So much is handed over at once: a second.
+/// Chunk size in octets: one second.
 const PIECE: usize = 8_000;
-/// A pause up to this is silence in the recording; after a longer one the sender's clock says nothing.
+/// Timestamp gaps up to this length are recorded as silence. A larger one is treated as a jump of the sender's clock.
 const PAUSE_MAX: u32 = 8_000 * 60;
 /// Silence in mu-law.
 const SILENCE: u8 = 0xff;
@@ -20,9 +20,9 @@ pub(super) struct Recorder {
     of: EndId,
     recording: u128,
     sound: Vec<u8>,
-    /// The timestamp that comes next, once something was heard.
+    /// The next expected timestamp, once a packet has arrived.
     next: Option<u32>,
-    /// So many octets more are taken: whoever makes the clock of his packets leap makes no longer recording.
+    /// Octets left until the length limit. It stops a sender from inflating the recording with timestamp jumps.
     left: usize,
 }
 
@@ -49,7 +49,7 @@ impl Node for Recorder {
         *plan == NodePlan::Recorder { of: self.of, recording: self.recording }
     }
 
-    /// A packet stands where its timestamp says: what was lost or not sent is silence, and what is late is left out.
+    /// Places each packet by its timestamp. Lost or suppressed audio becomes silence, and late packets are dropped.
     fn hear(&mut self, heard: Heard<'_>, events: &mut VecDeque<Event>) {
         if heard.end != self.of || heard.kind != HeardKind::Sound {
             return;
@@ -102,7 +102,7 @@ mod tests {
         );
         let first = &pieces[0].0;
         assert_eq!([first[0], first[160], first[320], first[480]], [1, SILENCE, 3, 4]);
-        assert_eq!(pieces[1].0[319], 5, "a clock that jumps adds no hour of silence");
+        assert_eq!(pieces[1].0[319], 5, "a large timestamp jump inserts no silence");
     }
 
     #[test]

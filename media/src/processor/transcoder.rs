@@ -1,20 +1,20 @@
-//! The transcoder: what one far party says, for another one that speaks no codec of his. It speaks as soon as it has heard enough.
+//! Transcodes between two parties that share no codec. Each frame is sent as soon as 20 ms have been decoded.
 
 use std::collections::VecDeque;
 
 use super::{Event, FRAME, Frame, Heard, HeardKind, Node};
 use crate::plan::{EndId, NodePlan};
 
-/// More than this waits for nothing.
+/// Maximum number of buffered samples. The oldest are dropped on overflow.
 const WAITING_MAX: usize = 10 * FRAME;
 
-/// From one end to another.
+/// Transcodes one direction.
 #[derive(Debug)]
 pub(super) struct Transcoder {
     from: EndId,
     to: EndId,
     waiting: VecDeque<i16>,
-    /// The time that follows on what was heard last, in samples.
+    /// The next expected timestamp, in samples.
     next: Option<u32>,
     frames: u32,
 }
@@ -36,12 +36,12 @@ impl Node for Transcoder {
         }
         let pause = heard.time.wrapping_sub(self.next.unwrap_or(heard.time));
         if pause.cast_signed() < 0 {
-            // It comes too late: what follows was said already.
+            // The packet is late: the audio after it has already been sent.
             return;
         }
         let length = u32::try_from(heard.samples.len()).unwrap_or(0);
         self.next = Some(heard.time.wrapping_add(length));
-        // What was lost, or not said, is a gap there too.
+        // Preserve gaps from loss or silence suppression in the output.
         let frame = u32::try_from(FRAME).unwrap_or(1);
         self.frames = self.frames.wrapping_add(pause / frame);
         self.waiting.extend(heard.samples);
@@ -79,7 +79,7 @@ mod tests {
         assert_eq!(hear(1_000, 160), [1]);
         assert_eq!(hear(1_160, 240), [2]);
         assert_eq!(hear(1_400, 240), [3, 4]);
-        assert_eq!(hear(1_960, 160), [7], "two were lost");
+        assert_eq!(hear(1_960, 160), [7], "two frames were lost");
         assert!(hear(1_160, 160).is_empty(), "too late");
     }
 }

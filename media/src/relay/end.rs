@@ -1,4 +1,4 @@
-//! One end of a session: who it faces, what it receives, what it is sent.
+//! One end of a session: its remote party, its incoming stream and its outgoing stream.
 
 use std::net::SocketAddr;
 
@@ -22,37 +22,37 @@ pub(super) struct End {
     pub(super) carries: Carries,
     pub(super) incoming: IncomingStream,
     pub(super) outgoing: OutgoingStream,
-    /// Whom this end's media goes to.
+    /// The ends that this end's media is forwarded to.
     pub(super) sinks: Vec<(EndId, Translation)>,
     pub(super) payloads: Payloads,
-    /// What nodes hear here, and by which payload type; and what they say.
+    /// The decoder and encoder for processors, each with its payload type.
     pub(super) hears: Option<(u8, Decoder)>,
     pub(super) says: Option<(u8, Encoder)>,
     pub(super) latch: Latch,
     pub(super) reports: Reports,
     pub(super) refused: Refused,
-    /// Clock of what was sent last.
+    /// Clock rate of the last packet sent.
     pub(super) sent_clock_rate: u32,
     pub(super) rtcp_mux: bool,
-    /// When it sent sound or a report last.
+    /// When the party last sent RTP or RTCP.
     pub(super) heard_us: Option<u64>,
-    /// When it last sent RTP.
+    /// When the party last sent RTP.
     pub(super) rtp_us: Option<u64>,
     pub(super) keepalive: Option<Keepalive>,
-    /// By which payload type it tells keys, and the time of the last one.
+    /// The payload type of DTMF events to report, and the timestamp of the last event.
     keys: Option<u8>,
     last_key: Option<u32>,
-    /// Sound is encrypted here.
+    /// Set if this end uses SRTP.
     pub(super) srtp: Option<Box<Srtp>>,
-    /// Its party checks by which way it reaches us.
+    /// Set if this end uses ICE.
     pub(super) ice: Option<Box<Credentials>>,
     may_send: bool,
     may_receive: bool,
-    /// The next packet sent or taken starts a new source: it was held before.
+    /// The end has resumed from hold, so the next packet sent starts a new source.
     resumed: bool,
 }
 
-/// Datagrams that were not taken, by reason.
+/// Counters of dropped datagrams, by reason.
 #[derive(Debug, Default, Clone, Copy)]
 pub(super) struct Refused {
     pub(super) invalid: u64,
@@ -89,7 +89,7 @@ impl End {
         }
     }
 
-    /// Takes this end's part of a plan; `None` silences it both ways.
+    /// Applies this end's part of a plan. `None` disables both directions.
     pub(super) fn apply(&mut self, now_us: u64, plan: Option<&EndPlan>) {
         let may_send = plan.is_some_and(|plan| plan.may_send);
         let may_receive = plan.is_some_and(|plan| plan.may_receive);
@@ -117,13 +117,13 @@ impl End {
         (self.rtcp_mux, self.keys) = (plan.rtcp_mux, plan.keys);
         self.reports.describe(now_us, plan.remote_rtcp, self.outgoing.ssrc());
         match plan.srtp {
-            // Who keeps his key goes on where he is.
+            // Unchanged keys keep their rollover counters and replay lists.
             Some(keys) if self.srtp.as_ref().is_some_and(|srtp| srtp.has(keys)) => {}
             keys => self.srtp = keys.map(|keys| Box::new(Srtp::new(keys))),
         }
     }
 
-    /// Whether a packet is the far party's and may be passed on; gives its clock rate.
+    /// Returns a packet's clock rate if it comes from the remote party and may be relayed.
     pub(super) fn admit(&mut self, now_us: u64, from: SocketAddr, header: Header) -> Option<u32> {
         let Some(clock_rate) = self.payloads.clock_rate(header.payload_type) else {
             self.refused.unmapped += 1;
@@ -141,10 +141,10 @@ impl End {
         Some(clock_rate)
     }
 
-    /// Whether a datagram that is no RTP is the far party's. Those of UDPTL begin with their number (T.38 section 9.1).
+    /// Whether a UDPTL datagram comes from the remote party. It starts with a sequence number (T.38 section 9.1).
     pub(super) fn admit_datagram(&mut self, now_us: u64, from: SocketAddr, datagram: &[u8]) -> bool {
         let [high, low, ..] = datagram else { return false };
-        // Sound that was still on its way must not teach us the port of the fax.
+        // RTP still in flight after the switch to T.38 must not latch the fax port.
         if packet::read(datagram).is_some() && !udptl::is_valid(datagram) {
             self.refused.invalid += 1;
             return false;
@@ -158,7 +158,7 @@ impl End {
         is_his && self.may_send
     }
 
-    /// The key that a packet tells first. All packets of one have its time.
+    /// The DTMF digit of a packet that starts a new event. All packets of one event share a timestamp.
     pub(super) fn pressed(&mut self, header: Header, packet: &[u8]) -> Option<char> {
         let is_new = self.keys == Some(header.payload_type) && self.last_key != Some(header.timestamp);
         let key = if is_new { processor::digit_named(packet::payload(packet)) } else { None };
@@ -166,7 +166,7 @@ impl End {
         key
     }
 
-    /// Where this end is sent to, if it may be.
+    /// The address to send to, if the party may receive.
     pub(super) fn target(&self) -> Option<SocketAddr> {
         if self.may_receive { self.latch.target() } else { None }
     }
@@ -178,7 +178,7 @@ impl End {
         self.sent_clock_rate = fan.clock_rate;
         let sent =
             self.outgoing.rewrite(fan.now_us, fan.source, fan.header, payload_type, fan.clock_rate, octets);
-        // In pictures it ends one, and says nothing of a new speaker (RFC 6184 section 5.1).
+        // In video the marker bit ends a frame and does not signal a new talk spurt (RFC 6184 section 5.1).
         let marker = if self.carries == Carries::Beside { fan.header.marker } else { sent.marker };
         Header { marker, ..sent }
     }
@@ -187,12 +187,12 @@ impl End {
         self.may_send
     }
 
-    /// RTCP comes and goes here.
+    /// Whether this end uses RTCP.
     pub(super) fn has_reports(&self) -> bool {
         self.carries != Carries::Datagrams && (self.may_send || self.may_receive)
     }
 
-    /// Of the sound alone: what passes beside it says nothing of how good a call is.
+    /// Video and text ends report no counters, so that call quality reflects audio only.
     pub(super) fn counters(&self, now_us: u64) -> EndCounters {
         if self.carries == Carries::Beside {
             return EndCounters { remote: self.latch.seen(), ..EndCounters::default() };

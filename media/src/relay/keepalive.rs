@@ -22,7 +22,7 @@ const BURST: u16 = 12;
 const SETTLING_US: u64 = 5_000_000;
 /// A party that sends nothing for this long while the call settles is reported.
 const UNHEARD_US: u64 = 2_500_000;
-/// The keep-alives' place among the sources of an outgoing stream.
+/// The pseudo-end that identifies keep-alives as the source of an outgoing stream.
 const SOURCE: EndId = EndId(u32::MAX - 2);
 
 /// The keep-alive state of one end.

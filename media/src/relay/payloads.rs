@@ -1,11 +1,11 @@
-//! Payload type numbers of a leg, and their translation from leg to leg. Made when a plan is applied, so that a packet
-//! costs one look into a table.
+//! The payload types of a leg and their mapping between legs. The mapping is built when a plan is applied, so each
+//! packet costs one table lookup.
 
 use crate::codec::Coding;
 use crate::plan::PayloadType;
 use crate::processor::HeardKind;
 
-/// Clock rate that is assumed where nothing is agreed.
+/// The clock rate assumed if no payload types were negotiated.
 const CLOCK_RATE: u32 = 8000;
 
 /// The payload types of one leg.
@@ -14,7 +14,7 @@ pub(super) struct Payloads {
     agreed: Vec<PayloadType>,
 }
 
-/// From the numbers of a source's leg to those of a sink's.
+/// Maps the payload type numbers of a source leg to those of a sink leg.
 #[derive(Debug, Clone)]
 pub(super) struct Translation {
     /// 255: no counterpart.
@@ -26,7 +26,7 @@ impl Payloads {
         Self { agreed: agreed.to_vec() }
     }
 
-    /// The clock rate of a number; `None` when it is not agreed here.
+    /// The clock rate of a payload type, or `None` if it was not negotiated.
     pub(super) fn clock_rate(&self, number: u8) -> Option<u32> {
         if self.agreed.is_empty() {
             return Some(CLOCK_RATE);
@@ -34,7 +34,7 @@ impl Payloads {
         self.agreed.iter().find(|agreed| agreed.number == number).map(|agreed| agreed.codec.clock_rate)
     }
 
-    /// What a number stands for to a node, where it is no sound.
+    /// Classifies a payload type that is not decodable audio.
     pub(super) fn kind(&self, number: u8) -> HeardKind {
         let agreed = self.agreed.iter().find(|agreed| agreed.number == number);
         match agreed.map(|agreed| &agreed.codec) {
@@ -43,12 +43,12 @@ impl Payloads {
         }
     }
 
-    /// In which codec a number has sound, if the switch speaks it.
+    /// The codec of a payload type, if Tandem can decode it.
     pub(super) fn sound(&self, number: u8) -> Option<Coding> {
         Coding::of(&self.agreed.iter().find(|agreed| agreed.number == number)?.codec)
     }
 
-    /// In what nodes speak here.
+    /// The payload type for generated audio: the first negotiated one that Tandem can encode.
     pub(super) fn voice(&self) -> Option<(u8, Coding)> {
         self.agreed.iter().find_map(|agreed| Some((agreed.number, Coding::of(&agreed.codec)?)))
     }
@@ -59,7 +59,7 @@ impl Payloads {
         }
         let mine = self.agreed.iter().find(|mine| mine.number == number)?;
         let same = |their: &&PayloadType| their.codec == mine.codec;
-        // The same number first: a codec may be agreed twice with different parameters.
+        // Prefer the same number: a codec may be negotiated twice with different parameters.
         let number_too = theirs.agreed.iter().filter(same).find(|their| their.number == number);
         number_too.or_else(|| theirs.agreed.iter().find(same)).map(|their| their.number)
     }
@@ -74,7 +74,7 @@ impl Translation {
         Self { numbers }
     }
 
-    /// The sink's number, or `None` when it has not agreed to that codec.
+    /// The sink's payload type, or `None` if it did not negotiate that codec.
     pub(super) fn number(&self, number: u8) -> Option<u8> {
         self.numbers.get(usize::from(number)).copied().filter(|number| *number != 255)
     }

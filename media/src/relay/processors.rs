@@ -1,4 +1,4 @@
-//! The nodes of a session: what they hear comes from its ends, what they say goes there.
+//! Connects a session's processors to its ends: decodes received packets for them and packetizes their frames.
 
 use std::net::SocketAddr;
 
@@ -12,33 +12,34 @@ use crate::plan::{Carries, EndId, NodePlan};
 use crate::processor::{self, Event, FRAME, Heard, HeardKind};
 use crate::stream::Source;
 
-/// A node's place among the sources of an end.
+/// The pseudo-end that identifies processors as the source of an outgoing stream.
 const NODES: EndId = EndId(u32::MAX);
-/// Version 2, and nothing more (RFC 3550 section 5.1).
+/// RTP version 2 without padding, extension or CSRCs (RFC 3550 section 5.1).
 const FIRST_OCTET: u8 = 0x80;
 
 impl Relay {
-    /// Whether [`Relay::speak`] must be called every 20 ms.
+    /// Whether [`Relay::poll_packet`] must be called every 20 ms.
     pub fn needs_clock(&self) -> bool {
         self.has_nodes() || self.ends.iter().any(|end| end.keepalive.is_some())
     }
 
-    /// Whether the plan has nodes.
+    /// Whether the plan has processors.
     pub fn has_nodes(&self) -> bool {
         !self.nodes.is_empty()
     }
 
-    /// Whether there is anything to say to the call.
+    /// Whether events are pending.
     pub fn has_events(&self) -> bool {
         !self.events.is_empty()
     }
 
-    /// What its nodes have to say to the call.
+    /// Returns the next event for the call.
     pub fn poll_event(&mut self) -> Option<Event> {
         self.events.pop_front()
     }
 
-    /// The next packet of its nodes that is due, written into `out`, with its length. To be asked every 20 ms until there is none.
+    /// Writes the next generated packet that is due (processor audio, T.38 or keep-alive) into `out`, and returns its
+    /// destination and length. Call every 20 ms until it returns `None`.
     pub fn speak(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
         let mut at = 0;
         while let Some(node) = self.nodes.get_mut(at) {
@@ -60,20 +61,21 @@ impl Relay {
         datagram.or_else(|| self.keep_alive(now_us, out))
     }
 
-    /// Hands a datagram to the program that is wired to its end; false if there is none.
+    /// Delivers a datagram to the external program of its end. Returns false if there is none.
     pub(super) fn have_wire_hear(&self, from: EndId, datagram: &[u8]) -> bool {
         let mut wires = self.nodes.iter().filter_map(|node| node.datagram_wire());
         wires.find(|(end, _)| *end == from).inspect(|(_, wire)| wire.0.hear_datagram(datagram)).is_some()
     }
 
-    /// Those of its far parties who take part in rooms say there what they have for the next 20 ms.
+    /// Adds the next 20 ms from this session's participants to their conferences.
     pub fn say(&mut self, rooms: &mut Rooms) {
         for seat in self.nodes.iter_mut().filter_map(|node| node.seat()) {
             seat.say(rooms.enter(&seat.room));
         }
     }
 
-    /// The next packet of what they hear there, written into `out`, with its length. To be asked until there is none.
+    /// Writes the next packet of conference audio into `out`, and returns its destination and length. Call until it
+    /// returns `None`.
     pub fn hear(&mut self, now_us: u64, rooms: &mut Rooms, out: &mut [u8]) -> Option<(Forward, usize)> {
         for at in 0..self.nodes.len() {
             let seat = self.nodes.get_mut(at).and_then(|node| node.seat());
@@ -100,7 +102,7 @@ impl Relay {
         None
     }
 
-    /// Who records a room hears the others there.
+    /// Passes the mix that a participant hears to the call recorders that need it.
     fn have_room_heard(&mut self, heard: Option<&[i16; FRAME]>, room: &Room) {
         if !self.nodes.iter().any(|node| node.hears_room()) {
             return;
@@ -111,7 +113,7 @@ impl Relay {
         self.nodes.iter_mut().for_each(|node| node.hear(heard, &mut self.events));
     }
 
-    /// The session is over: what its nodes still hold becomes events.
+    /// Removes all processors when the session ends. Buffered recordings are flushed as events.
     pub fn end_nodes(&mut self) {
         self.plan_nodes(&[]);
     }
@@ -158,8 +160,8 @@ impl End {
         self.says.as_mut().map_or(0, |(_, encoder)| encoder.encode(samples, out))
     }
 
-    /// Writes a packet of 20 ms for the far party, of which `code` writes the sound by the payload type that it is given; says where it goes,
-    /// and its length. `None` when he may not be sent to now.
+    /// Writes a 20 ms packet for the remote party; `encode_payload` fills in the payload for the given codec. Returns
+    /// the destination and length, or `None` if the party may not receive now.
     fn put(
         &mut self,
         now_us: u64,
@@ -182,7 +184,8 @@ impl End {
         })
     }
 
-    /// Writes a packet of the switch's own. `header` is in the numbering of `source`, and `code` writes the payload.
+    /// Writes a locally generated packet. `header` uses the numbering of `source`, and `encode_payload` writes the
+    /// payload.
     pub(super) fn put_packet(
         &mut self,
         now_us: u64,

@@ -1,4 +1,4 @@
-//! RTCP of a session: what the far parties report is noted, our own reports are made when they are due.
+//! RTCP for a session: processes received reports and generates Tandem's own when they are due.
 
 use std::net::SocketAddr;
 
@@ -7,30 +7,30 @@ use super::{Relay, Rtcp};
 use crate::plan::EndId;
 use crate::rtcp::{self, Feedback, Packet, Report, ReportBlock, Request, SenderPart};
 
-/// The mean time between reports (RFC 3550 section 6.2: 5 s for the few members of a call).
+/// The mean interval between reports (RFC 3550 section 6.2: 5 s for a session with few members).
 const INTERVAL_US: u64 = 5_000_000;
-/// The fixed RTP header, which a sender report's octet count leaves out.
+/// Length of the fixed RTP header, which a sender report's octet count excludes.
 const HEADER_OCTETS: u64 = 12;
 
-/// What one end has reported and is to be reported.
+/// The RTCP state of one end.
 #[derive(Debug, Default)]
 pub(super) struct Reports {
     described: Option<SocketAddr>,
     seen: Option<SocketAddr>,
     next_us: Option<u64>,
-    /// How many reports were sent; varies the interval.
+    /// The number of reports sent, used to randomize the interval.
     sent: u32,
-    /// Middle of the far party's last sender report and when it came.
+    /// The middle 32 NTP bits of the party's last sender report (LSR), and its arrival time.
     last_report: Option<(u32, u64)>,
-    /// Expected and received at our last report (RFC 3550 appendix A.3).
+    /// Packets expected and received at the time of the last report sent (RFC 3550 appendix A.3).
     prior: (u64, u64),
     rtt_us: u64,
     intra_requests: u8,
 }
 
 impl Relay {
-    /// Takes a datagram from the RTCP port of `end`, or one from its RTP port that [`crate::packet::is_rtcp`] picked
-    /// out. `ntp` is the wall clock in NTP format. The result is feedback for the source, written into `out`.
+    /// Handles a datagram from the RTCP port of `end`, or multiplexed RTCP ([`crate::packet::is_rtcp`]) from its RTP
+    /// port. `ntp` is the wall clock in NTP format. Returns any feedback to forward to the source, written into `out`.
     pub fn handle_rtcp(
         &mut self,
         now_us: u64,
@@ -58,13 +58,13 @@ impl Relay {
             state.note(now_us, ntp, packet);
             request = request.or_else(|| state.request_in(packet));
         }
-        // Who sends reports and no sound is muted, not gone (RFC 3550 section 6.3.5).
+        // A party that sends RTCP but no RTP is muted, not gone (RFC 3550 section 6.3.5).
         state.heard_us = Some(now_us);
         self.last_heard_us = Some(now_us);
         self.pass_on(end, request?, out)
     }
 
-    /// The report that is due at `end`, written into `out`. To be asked about once a second.
+    /// Writes the report that is due at `end` into `out`. Call about once per second.
     pub fn poll_rtcp(&mut self, now_us: u64, ntp: u64, end: EndId, out: &mut [u8]) -> Option<Rtcp> {
         let cname = self.cname;
         let state = self.end_mut(end)?;
@@ -114,7 +114,7 @@ impl Reports {
         self.rtt_us
     }
 
-    /// Half to one and a half intervals from now (RFC 3550 section 6.3.1), spread by our SSRC.
+    /// Schedules the next report in 0.5 to 1.5 intervals (RFC 3550 section 6.3.1), randomized by the local SSRC.
     fn schedule(&mut self, now_us: u64, ssrc: u32) {
         self.sent = self.sent.wrapping_add(1);
         let spread = u64::from((ssrc ^ self.sent).wrapping_mul(0x9e37_79b1) >> 16);
@@ -128,7 +128,7 @@ impl Reports {
 }
 
 impl End {
-    /// RTCP is taken of the host that sends the media, and of those that signalling speaks for.
+    /// RTCP is accepted from the RTP source host, the SDP hosts and the SIP source host.
     fn takes_rtcp_of(&self, from: SocketAddr) -> bool {
         let known = [self.latch.seen(), self.reports.described];
         self.latch.is_known(from.ip()) || known.into_iter().flatten().any(|address| address.ip() == from.ip())
@@ -161,7 +161,7 @@ impl End {
         }
     }
 
-    /// A request to the source of what we send here.
+    /// Extracts a NACK, PLI or FIR that concerns this end's outgoing stream.
     fn request_in(&self, packet: Packet<'_>) -> Option<Request> {
         let Packet::Feedback { payload_specific, format, media, control, .. } = packet else { return None };
         let ours = self.outgoing.ssrc();
@@ -178,7 +178,7 @@ impl End {
         }
     }
 
-    /// Our report, or `None` when nothing was sent or received yet.
+    /// Builds a report, or returns `None` if nothing has been sent or received yet.
     fn report(&mut self, now_us: u64, ntp: u64, cname: u64) -> Option<Report> {
         let sent = self.outgoing.counters();
         let sender = self.outgoing.timestamp_at(now_us, self.sent_clock_rate).map(|timestamp| SenderPart {

@@ -1,4 +1,4 @@
-//! Exact outputs of whole sessions.
+//! Tests of the exact output of whole sessions.
 
 use std::net::SocketAddr;
 
@@ -47,7 +47,7 @@ fn header(sequence: u16) -> Header {
     Header { marker: false, payload_type: 8, sequence, timestamp, ssrc: 0x1111 }
 }
 
-/// Everything that comes out for one packet.
+/// The packets that the relay sends for one received packet.
 fn relayed(
     relay: &mut Relay,
     ms: u64,
@@ -189,7 +189,7 @@ fn reports_are_about_the_leg_they_are_sent_on_and_measure_its_round_trip() {
     let due = relay.poll_rtcp(9_000_000, 9 * second, A, &mut out).expect("a report is due");
     assert_eq!((due.to, due.muxed), (address("192.0.2.1:4001"), false));
     let reports: Vec<_> = rtcp::read(&out[..due.len]).expect("well-formed").collect();
-    let block = reports[0].blocks().next().expect("alice was heard");
+    let block = reports[0].blocks().next().expect("alice has sent RTP");
     assert_eq!((block.ssrc, block.lost, block.fraction_lost, block.highest_sequence), (0x1111, 1, 85, 3));
     assert!(matches!(reports[0], rtcp::Packet::ReceiverReport { ssrc: 0xa000, .. }));
 
@@ -219,7 +219,7 @@ fn reports_are_about_the_leg_they_are_sent_on_and_measure_its_round_trip() {
     let now = 10 * second + second / 4;
     assert_eq!(relay.handle_rtcp(10_250_000, now, B, bob(), &datagram, &mut out), None);
     assert_eq!(relay.counters(10_250_000, B).expect("an end").rtt_us, 250_000);
-    assert_eq!(relay.silent_since_us(), Some(10_250_000), "who reports is muted, not gone");
+    assert_eq!(relay.silent_since_us(), Some(10_250_000), "RTCP resets the media timeout");
 }
 
 #[test]
@@ -231,7 +231,7 @@ fn a_request_for_a_picture_reaches_the_source_in_its_own_numbers() {
     let len = rtcp::write_feedback(&rtcp::Feedback { sender: 3, media: 0xa001, request }, &mut bytes);
     let mut out = [0; 64];
     let sent =
-        relay.handle_rtcp(1, 1, B, bob(), &bytes[..len.expect("room enough")], &mut out).expect("passed on");
+        relay.handle_rtcp(1, 1, B, bob(), &bytes[..len.expect("room enough")], &mut out).expect("forwarded");
     assert_eq!((sent.end, sent.to), (A, address("192.0.2.1:4001")));
     let packets: Vec<_> = rtcp::read(&out[..sent.len]).expect("well-formed").collect();
     let expected = rtcp::Packet::Feedback {
@@ -269,7 +269,7 @@ fn pictures_beside_the_sound_say_nothing_of_how_good_it_is() {
     beside.ends.iter_mut().for_each(|end| end.carries = Carries::Beside);
     relay.apply(0, &beside);
     let shown = relayed(&mut relay, 0, A, alice(), header(1));
-    assert!(matches!(shown[..], [(_, Header { marker: false, .. })]), "no picture ends there");
+    assert!(matches!(shown[..], [(_, Header { marker: false, .. })]), "the packet ends no video frame");
     assert_eq!(relay.counters(0, A).expect("an end").received.packets, 0);
     assert_eq!(relay.end_silent_since_us(B), None);
 }
@@ -349,7 +349,7 @@ fn a_player_speaks_in_the_codec_of_its_end_and_the_next_speaker_goes_on_in_the_s
     );
     relayed(&mut relay, 30, A, alice(), Header { payload_type: 101, ..header(1) });
     let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
-    assert_eq!(events, [processor::Event::Played(1)], "the packet of the tests has no event that there is");
+    assert_eq!(events, [processor::Event::Played(1)], "the test payload is not a valid DTMF event");
     relay.apply(40_000, &plan());
     let bridged = relayed(&mut relay, 40, B, bob(), header(7));
     assert_eq!((bridged[0].1.sequence, bridged[0].1.timestamp, bridged[0].1.marker), (1002, 50_320, true));
@@ -367,7 +367,7 @@ fn keys_of_two_who_talk_are_told_once_and_pass_as_they_are() {
         packet[0] = 0x80;
         packet::write(Header { payload_type: 101, timestamp, ..header(nth) }, &mut packet);
         packet[HEADER_LEN..].copy_from_slice(&[10, 10, 0, 160]);
-        let mut fan = relay.handle_rtp(20_000, A, alice(), &packet).expect("it is hers");
+        let mut fan = relay.handle_rtp(20_000, A, alice(), &packet).expect("the packet is accepted");
         assert_eq!(relay.forward(&mut fan, &mut packet).map(|forward| forward.end), Some(B));
     }
     let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();

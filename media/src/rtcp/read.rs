@@ -1,5 +1,4 @@
-//! Reading compound RTCP. Nothing is copied, and every length is checked before it is used; a compound packet is
-//! bounded by the datagram that holds it.
+//! Parses compound RTCP without copying. Every length is checked against the datagram before it is used.
 
 use super::{
     APPLICATION, BYE, DESCRIPTION, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SENDER_REPORT, TRANSPORT_FEEDBACK,
@@ -8,14 +7,14 @@ use super::{
 /// Why a datagram is not RTCP (RFC 3550 appendix A.2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
-    /// A header or body reaches over the end.
+    /// A header or body extends past the end of the datagram.
     #[error("truncated")]
     Truncated,
     /// Not version 2.
     #[error("not version 2")]
     Version,
-    /// The body is too short for what its header announces.
-    #[error("body too short for its kind")]
+    /// The body is shorter than its header requires.
+    #[error("body too short for its packet type")]
     Body,
 }
 
@@ -28,7 +27,7 @@ pub enum Packet<'a> {
         ssrc: u32,
         /// Wall clock of the sender, NTP format.
         ntp: u64,
-        /// The same moment in RTP timestamp units.
+        /// The same instant in RTP timestamp units.
         timestamp: u32,
         /// Packets sent.
         packets: u32,
@@ -44,11 +43,11 @@ pub enum Packet<'a> {
         /// Report blocks of 24 octets each.
         blocks: &'a [u8],
     },
-    /// RFC 3550 section 6.5; the items are not looked into.
+    /// RFC 3550 section 6.5. The items are not parsed.
     Description,
-    /// RFC 3550 section 6.6; the first source that leaves.
+    /// RFC 3550 section 6.6.
     Bye {
-        /// `None` when the packet names nobody.
+        /// The first SSRC that leaves, or `None` if the list is empty.
         ssrc: Option<u32>,
     },
     /// RFC 3550 section 6.7.
@@ -57,16 +56,16 @@ pub enum Packet<'a> {
     Feedback {
         /// Payload-specific (206) rather than transport-layer (205).
         payload_specific: bool,
-        /// The kind, `FMT`.
+        /// The feedback message type (`FMT`).
         format: u8,
-        /// Who asks.
+        /// The SSRC of the packet's sender.
         sender: u32,
-        /// About which stream.
+        /// The SSRC of the media source.
         media: u32,
         /// Feedback control information.
         control: &'a [u8],
     },
-    /// A packet type that is not known here.
+    /// An unknown packet type.
     Unknown(u8),
 }
 
@@ -77,15 +76,15 @@ pub struct ReportBlock {
     pub ssrc: u32,
     /// Loss since the last report, in 1/256.
     pub fraction_lost: u8,
-    /// Loss since the beginning, 24 bits, signed.
+    /// Cumulative number of packets lost: 24 bits, signed.
     pub lost: i32,
     /// Extended highest sequence number.
     pub highest_sequence: u32,
-    /// In timestamp units.
+    /// Interarrival jitter in timestamp units.
     pub jitter: u32,
-    /// Middle 32 bits of the last sender report's NTP time, 0 for none.
+    /// LSR: the middle 32 bits of the last sender report's NTP time, or 0 if there was none.
     pub last_report: u32,
-    /// Time since that report in 1/65536 s.
+    /// DLSR: the time since that report, in 1/65536 s.
     pub delay: u32,
 }
 
@@ -95,7 +94,7 @@ pub struct Compound<'a> {
     rest: &'a [u8],
 }
 
-/// Checks a whole datagram and gives its packets. Reduced-size RTCP (RFC 5506) is accepted.
+/// Validates a whole datagram and returns its packets. Reduced-size RTCP (RFC 5506) is accepted.
 pub fn read(datagram: &[u8]) -> Result<Compound<'_>, Malformed> {
     let mut rest = datagram;
     if rest.is_empty() {
@@ -108,13 +107,13 @@ pub fn read(datagram: &[u8]) -> Result<Compound<'_>, Malformed> {
     Ok(Compound { rest: datagram })
 }
 
-/// The report blocks of a sender's or receiver's report.
+/// The report blocks of a sender or receiver report.
 fn report_blocks(blocks: &[u8]) -> impl Iterator<Item = ReportBlock> + '_ {
     blocks.chunks_exact(ReportBlock::LEN).filter_map(ReportBlock::read)
 }
 
 impl<'a> Packet<'a> {
-    /// The report blocks, of the kinds that have any.
+    /// The report blocks; empty for packets other than SR and RR.
     pub fn blocks(&self) -> impl Iterator<Item = ReportBlock> + 'a {
         let blocks = match *self {
             Self::SenderReport { blocks, .. } | Self::ReceiverReport { blocks, .. } => blocks,
@@ -126,7 +125,7 @@ impl<'a> Packet<'a> {
 }
 
 impl ReportBlock {
-    /// Octets of a block.
+    /// Length of a block in octets.
     pub const LEN: usize = 24;
 
     fn read(block: &[u8]) -> Option<Self> {
@@ -156,7 +155,7 @@ impl<'a> Iterator for Compound<'a> {
     }
 }
 
-/// The first packet of a compound, and what comes after it.
+/// Splits the first packet off a compound packet.
 fn split(bytes: &[u8]) -> Result<(Packet<'_>, &[u8]), Malformed> {
     let [first, kind, l0, l1, ..] = *bytes else { return Err(Malformed::Truncated) };
     if first >> 6 != 2 {

@@ -1,27 +1,27 @@
-//! Writing our own reports and feedback into a given buffer; `None` when it is too small.
+//! Writes RTCP reports and feedback into a caller's buffer. Functions return `None` if the buffer is too small.
 
 use super::read::ReportBlock;
 use super::{DESCRIPTION, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SENDER_REPORT, TRANSPORT_FEEDBACK};
 
-/// A report of ours, followed by our canonical name: the least compound that RFC 3550 section 6.1 allows.
+/// An SR or RR followed by an SDES CNAME: the minimal compound packet of RFC 3550 section 6.1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Report {
-    /// Our SSRC on this end.
+    /// The local SSRC of this end.
     pub ssrc: u32,
-    /// What we send, if we send.
+    /// Sender information, if this end has sent RTP.
     pub sender: Option<SenderPart>,
-    /// What we receive, if we do.
+    /// The report block, if this end has received RTP.
     pub block: Option<ReportBlock>,
-    /// Canonical name (RFC 7022: random, for the session only); written as 16 hexadecimal digits.
+    /// The CNAME (RFC 7022: random, per session), written as 16 hexadecimal digits.
     pub cname: u64,
 }
 
-/// The sender's part of a report (RFC 3550 section 6.4.1).
+/// The sender information of an SR (RFC 3550 section 6.4.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SenderPart {
     /// Wall clock, NTP format.
     pub ntp: u64,
-    /// The same moment as a timestamp of the stream.
+    /// The same instant as an RTP timestamp.
     pub timestamp: u32,
     /// Packets sent, modulo 2^32.
     pub packets: u32,
@@ -32,34 +32,34 @@ pub struct SenderPart {
 /// Feedback to a source (RFC 4585, RFC 5104).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Feedback {
-    /// Our SSRC on the source's end.
+    /// The local SSRC of the end that faces the source.
     pub sender: u32,
     /// The source's SSRC.
     pub media: u32,
-    /// What is asked.
+    /// The feedback message.
     pub request: Request,
 }
 
-/// What may be asked of a source.
+/// A feedback message for a media source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Request {
-    /// Packets again (RFC 4585 section 6.2.1): a sequence number and the mask of the 16 after it.
+    /// Generic NACK (RFC 4585 section 6.2.1): a sequence number and a bitmask of the next 16.
     Packets {
-        /// First lost packet, in the source's numbers.
+        /// The first lost packet, in the source's numbering.
         sequence: u16,
         /// Bit n: `sequence + n + 1` is lost too.
         following: u16,
     },
-    /// A whole picture, because one was damaged (RFC 4585 section 6.3.1).
+    /// Picture Loss Indication, PLI (RFC 4585 section 6.3.1).
     PictureLoss,
-    /// A whole picture, for a newcomer (RFC 5104 section 4.3.1).
+    /// Full Intra Request, FIR (RFC 5104 section 4.3.1).
     FullIntra {
-        /// Counts the requests.
+        /// The command sequence number.
         number: u8,
     },
 }
 
-/// Writes a sender's report, or a receiver's when nothing is sent, and the description. Gives the octets written.
+/// Writes an SR, or an RR if nothing has been sent, followed by SDES. Returns the length in octets.
 pub fn write_report(report: &Report, out: &mut [u8]) -> Option<usize> {
     let mut writer = Writer { out, at: 0 };
     let blocks = u8::from(report.block.is_some());
@@ -83,7 +83,7 @@ pub fn write_report(report: &Report, out: &mut [u8]) -> Option<usize> {
     Some(writer.at)
 }
 
-/// Writes an empty receiver's report and the feedback. Gives the octets written.
+/// Writes an empty RR followed by the feedback. Returns the length in octets.
 pub fn write_feedback(feedback: &Feedback, out: &mut [u8]) -> Option<usize> {
     let mut writer = Writer { out, at: 0 };
     writer.header(0, RECEIVER_REPORT, 1)?;
@@ -144,7 +144,7 @@ impl Writer<'_> {
         ])
     }
 
-    /// One chunk with a CNAME of 16 digits: 4 + 2 + 16 octets, ended and padded by 2 zeros.
+    /// An SDES chunk with a 16-digit CNAME: 4 + 2 + 16 octets, then 2 zeros as terminator and padding.
     fn description(&mut self, ssrc: u32, cname: u64) -> Option<()> {
         self.header(1, DESCRIPTION, 6)?;
         self.word(ssrc)?;

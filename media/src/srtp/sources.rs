@@ -1,9 +1,9 @@
-//! How far each source of an encrypted stream has come (RFC 3711 section 3.3.1), and its replay list (section 3.3.2).
+//! The highest packet index (RFC 3711 section 3.3.1) and the replay list (section 3.3.2) of each SSRC.
 
-/// Sources of one end that are told apart. The oldest makes room.
+/// Maximum number of SSRCs tracked per end. The oldest is evicted.
 const SOURCES_MAX: usize = 4;
 
-/// See the module.
+/// The tracked SSRCs of one direction.
 #[derive(Debug, Default)]
 pub(super) struct Sources(Vec<Source>);
 
@@ -11,7 +11,7 @@ pub(super) struct Sources(Vec<Source>);
 struct Source {
     ssrc: u32,
     greatest: u64,
-    /// Bit n is set when the packet n before the greatest index has come.
+    /// Bit n is set if the packet with index `highest - n` has been seen.
     seen: u128,
 }
 
@@ -20,7 +20,7 @@ impl Sources {
         self.0.is_empty()
     }
 
-    /// The index that is nearest to the greatest one.
+    /// Estimates a packet's index: the candidate closest to the highest index so far.
     pub(super) fn index(&self, ssrc: u32, sequence: u16) -> u64 {
         let Some(Source { greatest, .. }) = self.0.iter().find(|source| source.ssrc == ssrc) else {
             return sequence.into();
@@ -30,7 +30,7 @@ impl Sources {
         near.into_iter().flatten().min_by_key(|index| index.abs_diff(*greatest)).unwrap_or(here)
     }
 
-    /// Notes a packet. False: it came before, or is too old to tell.
+    /// Records a packet. Returns false if it is a replay or older than the replay window.
     pub(super) fn note(&mut self, ssrc: u32, index: u64) -> bool {
         if let Some(source) = self.0.iter_mut().find(|source| source.ssrc == ssrc) {
             return source.note(index);

@@ -1,37 +1,37 @@
-//! One direction of media as it arrives: which SSRC is current, and the counters of RFC 3550.
+//! An incoming RTP stream: the current SSRC and the reception statistics of RFC 3550.
 
 use super::sequence::{Sequence, Verdict};
 use crate::packet::Header;
 
 /// A new SSRC takes over at once when the current one has been quiet for this long.
 const QUIET_US: u64 = 100_000;
-/// A larger difference of transit times is a clock step of the sender and not jitter.
+/// A larger change in transit time is treated as a jump of the sender's clock, not as jitter.
 const TRANSIT_STEP_US: i64 = 1_000_000;
 
-/// What one end has received, since the session began.
+/// Reception statistics of one end since the session began.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Received {
-    /// Packets taken, doubles not counted.
+    /// Packets accepted, excluding duplicates.
     pub packets: u64,
-    /// Octets of those, headers included.
+    /// Octets in those packets, including headers.
     pub octets: u64,
     /// Expected and not received (A.3); late packets are not lost.
     pub lost: u64,
     /// Seen more than once.
     pub duplicates: u64,
-    /// Arrived after a later one.
+    /// Packets that arrived out of order.
     pub reordered: u64,
-    /// When the first one came, by the clock of the arrivals.
+    /// Arrival time of the first packet.
     pub first_us: Option<u64>,
-    /// Interarrival jitter (A.8), the present value.
+    /// Current interarrival jitter (A.8).
     pub jitter_us: u64,
     /// The highest jitter seen.
     pub jitter_max_us: u64,
-    /// Longest time between two packets while the party was to send; pauses that the sender marks as silence are none.
+    /// The longest gap between packets, excluding hold and silence that the sender ends with a marker bit.
     pub longest_gap_ms: u64,
-    /// How often the sender took another SSRC or started its count anew.
+    /// How often the sender changed its SSRC or restarted its sequence numbers.
     pub ssrc_changes: u64,
-    /// Packets that fitted no count, and were not passed on.
+    /// Packets dropped for an unexpected sequence number or SSRC.
     pub out_of_bounds: u64,
 }
 
@@ -40,10 +40,10 @@ pub struct Received {
 pub struct IncomingStream {
     current: Option<Current>,
     candidate: Option<Candidate>,
-    /// The next packet may be of another sender.
+    /// The next packet may come from a different sender.
     is_redirected: bool,
     counters: Received,
-    /// Lost in counts that have ended.
+    /// Packets lost before the last SSRC change or restart.
     lost_before: u64,
     last_arrival_us: Option<u64>,
     /// Jitter in 1/16 us (A.8).
@@ -54,22 +54,22 @@ pub struct IncomingStream {
 struct Current {
     ssrc: u32,
     sequence: Sequence,
-    /// Packets of this count.
+    /// Packets since the last SSRC change or restart.
     packets: u64,
-    /// Arrival and timestamp of the last packet in order.
+    /// Arrival time and timestamp of the last in-order packet.
     arrival_us: u64,
     timestamp: u32,
     clock_rate: u32,
 }
 
-/// Another SSRC that has sent one packet and is not believed yet.
+/// A new SSRC on probation after its first packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Candidate {
     ssrc: u32,
     next: u16,
 }
 
-/// What the reception report block of a stream is made of (RFC 3550 section 6.4.1).
+/// The inputs for a reception report block (RFC 3550 section 6.4.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Reception {
     pub(crate) ssrc: u32,
@@ -80,7 +80,7 @@ pub(crate) struct Reception {
 }
 
 impl IncomingStream {
-    /// Takes note of one packet of `octets` octets that arrived at `now_us`. `clock_rate` is that of its payload type.
+    /// Records a packet of `octets` octets that arrived at `now_us`. `clock_rate` is that of its payload type.
     pub fn receive(&mut self, now_us: u64, header: Header, octets: usize, clock_rate: u32) -> Verdict {
         let verdict = self.judge(now_us, header);
         match verdict {
@@ -102,17 +102,18 @@ impl IncomingStream {
         verdict
     }
 
-    /// The party is at another address now. That may be another sender with the same SSRC, whose packets are no doubles.
+    /// Notes that the party's address has changed. A different sender may reuse the SSRC, and its packets are not
+    /// duplicates.
     pub(crate) fn redirect(&mut self) {
         self.is_redirected = true;
     }
 
-    /// The party is not to send for now: the pause that follows is no gap.
+    /// Notes that the party may not send for now, so the following pause does not count as a gap.
     pub fn pause(&mut self) {
         self.last_arrival_us = None;
     }
 
-    /// The counters as they are at `now_us`: a gap that has not ended yet counts too.
+    /// The statistics at `now_us`, including a gap that is still in progress.
     pub fn counters(&self, now_us: u64) -> Received {
         let open_gap_ms = self.last_arrival_us.map_or(0, |last| now_us.saturating_sub(last) / 1000);
         let lost = self.lost_before + self.current.as_ref().map_or(0, Current::lost);
@@ -130,7 +131,7 @@ impl IncomingStream {
         self.current.as_ref().map(|current| current.ssrc)
     }
 
-    /// Whether a packet would carry the current stream on: same SSRC, and a sequence number close ahead.
+    /// Whether a packet continues the current stream: same SSRC and a sequence number slightly ahead.
     pub fn continues(&self, header: Header) -> bool {
         self.current.as_ref().is_some_and(|current| {
             let mut sequence = current.sequence.clone();
@@ -195,8 +196,8 @@ impl IncomingStream {
         self.last_arrival_us = Some(now_us);
     }
 
-    /// A.8, in microseconds instead of clock ticks. Packets with the timestamp of the one before (RFC 4733 events,
-    /// video frames) say nothing about transit time.
+    /// Appendix A.8, in microseconds instead of clock ticks. Packets that repeat the previous timestamp (RFC 4733
+    /// events, video frames) carry no information about transit time.
     fn update_jitter(&mut self, now_us: u64, header: Header, clock_rate: u32) {
         let Some(current) = &mut self.current else { return };
         let timestamp_delta = header.timestamp.wrapping_sub(current.timestamp).cast_signed();
@@ -223,7 +224,7 @@ impl Current {
     }
 }
 
-/// Microseconds as ticks of a clock.
+/// Converts microseconds to clock ticks.
 fn ticks(us: u64, clock_rate: u32) -> u32 {
     u32::try_from(us.saturating_mul(u64::from(clock_rate)) / 1_000_000).unwrap_or(u32::MAX)
 }

@@ -1,16 +1,16 @@
-//! One direction of media as we send it: SSRC, sequence and timestamp are ours and never break.
+//! An outgoing RTP stream, with its own SSRC and continuous sequence numbers and timestamps.
 //!
-//! Within one source the rewrite adds constants, so what was lost or out of order on the way to us stays visible to the
-//! receiver. When the source changes (another end, another SSRC, a restarted count), the constants are chosen anew: the
-//! next sequence number, a timestamp advanced by the time that has passed, and a marker, as at the start of a talk spurt.
+//! For one source the rewrite adds constant offsets, so upstream loss and reordering stay visible to the receiver. When
+//! the source changes (another end, another SSRC, a sequence restart), the offsets are recomputed: the stream continues
+//! with the next sequence number, a timestamp advanced by the elapsed time, and the marker bit, as in a new talk spurt.
 
 use crate::packet::Header;
 use crate::plan::EndId;
 
-/// Random values that a stream begins with (RFC 3550 section 5.1).
+/// The random initial values of a stream (RFC 3550 section 5.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StreamSeed {
-    /// Our synchronization source.
+    /// The local SSRC.
     pub ssrc: u32,
     /// First sequence number.
     pub sequence: u16,
@@ -18,21 +18,22 @@ pub struct StreamSeed {
     pub timestamp: u32,
 }
 
-/// Packets by which each owner of a call begins ahead of the one before: ten seconds, for clocks that differ and streams that overlap.
+/// How many packets each new owner of a call skips ahead: ten seconds, to allow for clock skew and overlapping streams.
 const LEAD: u64 = 500;
 
-/// The first sequence number of streams of a call of this age, at its `epoch`th owner; `random` is the same at all owners.
+/// The first sequence number for a call of this age on its `epoch`th owner. `random` is the same on all owners.
 ///
-/// It is ahead of what earlier owners have sent at 50 packets a second. Some phones (baresip 1.0) take a new stream with lower
-/// numbers for late packets, whatever its SSRC, and play nothing.
+/// The result is ahead of what earlier owners have sent at 50 packets per second. Some phones (baresip 1.0) treat a new
+/// stream with lower numbers as late packets, whatever its SSRC, and play nothing.
 pub fn first_sequence(random: u128, age_ms: u64, epoch: u64) -> u16 {
     let base = u64::try_from(random % 0x7000).unwrap_or(0);
     let first = base.wrapping_add(age_ms / 20).wrapping_add(epoch.wrapping_mul(LEAD)) % 0x1_0000;
-    // A receiver of SRTP that misses the first packets must not miss a wrap with them (RFC 3711 section 3.3.1).
+    // Never start just before a wrap: an SRTP receiver that loses the first packets would miss the rollover (RFC 3711
+    // section 3.3.1).
     u16::try_from(first + LEAD / 2).and(u16::try_from(first)).unwrap_or(0)
 }
 
-/// Where the media of an outgoing stream comes from.
+/// The source of an outgoing stream's media.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Source {
     /// The end it was received on.
@@ -41,14 +42,14 @@ pub struct Source {
     pub ssrc: u32,
 }
 
-/// What one end has been sent, since the session began.
+/// Send statistics of one end since the session began.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Sent {
     /// Packets.
     pub packets: u64,
-    /// Octets of those, headers included.
+    /// Octets in those packets, including headers.
     pub octets: u64,
-    /// How often the source changed under the stream.
+    /// How often the stream's source changed.
     pub source_changes: u64,
 }
 
@@ -59,12 +60,12 @@ pub struct OutgoingStream {
     source: Option<Source>,
     sequence_offset: u16,
     timestamp_offset: u32,
-    /// Highest sequence number sent and its timestamp; before the first packet: the ones before the seed's.
+    /// The highest sequence number sent and its timestamp. Initialized so that the first packet gets the seed's values.
     sequence: u16,
     timestamp: u32,
-    /// When the highest was sent; `None` before the first packet.
+    /// When that packet was sent; `None` before the first packet.
     sent_us: Option<u64>,
-    /// Timestamp distance of the last two packets in order: how much media a packet holds.
+    /// The timestamp step between the last two in-order packets, which is the packet duration.
     spacing: u32,
     counters: Sent,
 }
@@ -85,19 +86,19 @@ impl OutgoingStream {
         }
     }
 
-    /// The first packet gets this sequence number. After that packet this does nothing.
+    /// Sets the first sequence number. Has no effect once a packet has been sent.
     pub fn begin_at(&mut self, sequence: u16) {
         if self.sent_us.is_none() {
             self.sequence = sequence.wrapping_sub(1);
         }
     }
 
-    /// Our SSRC on this end.
+    /// The local SSRC of this end.
     pub fn ssrc(&self) -> u32 {
         self.ssrc
     }
 
-    /// What was sent so far.
+    /// The send statistics.
     pub fn counters(&self) -> Sent {
         self.counters
     }
@@ -107,28 +108,28 @@ impl OutgoingStream {
         self.sent_us
     }
 
-    /// The source that is heard now.
+    /// The current source.
     pub fn source(&self) -> Option<Source> {
         self.source
     }
 
-    /// Timestamp that stands for `now_us`, for a sender report; `None` before the first packet.
+    /// The RTP timestamp for `now_us`, for a sender report; `None` before the first packet.
     pub fn timestamp_at(&self, now_us: u64, clock_rate: u32) -> Option<u32> {
         let sent_us = self.sent_us?;
         Some(self.timestamp.wrapping_add(elapsed_ticks(sent_us, now_us, clock_rate)))
     }
 
-    /// Our sequence number as the present source counts it: for feedback about single packets (RFC 4585 NACK).
+    /// Maps an outgoing sequence number back to the current source's numbering, for NACKs (RFC 4585).
     pub fn source_sequence(&self, ours: u16) -> u16 {
         ours.wrapping_sub(self.sequence_offset)
     }
 
-    /// The next packet of `source` belongs to a new count of it: treat it as another source.
+    /// Treats the next packet as coming from a new source, because its numbering has restarted.
     pub fn source_restarted(&mut self) {
         self.source = None;
     }
 
-    /// The header that a packet of `source` goes out with, under `payload_type`. `octets` is the packet's length.
+    /// Returns the outgoing header for a packet from `source`, with `payload_type`. `octets` is the packet's length.
     pub fn rewrite(
         &mut self,
         now_us: u64,
@@ -162,7 +163,7 @@ impl OutgoingStream {
         self.timestamp_offset = self.timestamp.wrapping_add(advance).wrapping_sub(header.timestamp);
     }
 
-    /// Remembers the highest packet, from which the next source goes on.
+    /// Records the highest packet sent, from which the next source continues.
     fn note(&mut self, now_us: u64, sequence: u16, timestamp: u32, switched: bool) {
         let ahead = sequence.wrapping_sub(self.sequence).cast_signed();
         if ahead <= 0 && !switched {
@@ -180,7 +181,7 @@ impl OutgoingStream {
 
 fn elapsed_ticks(from_us: u64, to_us: u64, clock_rate: u32) -> u32 {
     let ticks = u128::from(to_us.saturating_sub(from_us)) * u128::from(clock_rate) / 1_000_000;
-    // Timestamps wrap (RFC 3550 section 5.1), so the lower half is the right answer for any length of time.
+    // Timestamps wrap (RFC 3550 section 5.1), so the lower 32 bits are correct for any duration.
     u32::try_from(ticks & u128::from(u32::MAX)).unwrap_or(0)
 }
 
@@ -248,7 +249,7 @@ mod tests {
 
     #[test]
     fn an_event_keeps_its_one_timestamp_over_all_its_packets() {
-        // RFC 4733: marker on the first, one timestamp, growing duration; the audio after it goes on in step.
+        // RFC 4733: a marker on the first packet, one timestamp, growing duration. The audio afterwards stays in step.
         let mut out = OutgoingStream::new(SEED);
         let a = source(0, 1);
         send(&mut out, 0, a, 1, 0);

@@ -1,15 +1,15 @@
-//! Sequence numbers of one incoming stream: which packet is next, late, doubled or out of bounds
-//! (RFC 3550 appendix A.1, with a window for doubles and without its delay of the first packet).
+//! Classifies the sequence numbers of one incoming stream as next, late, duplicate or out of bounds. Follows RFC 3550
+//! appendix A.1, but adds a window for duplicates and has no probation for the first packet.
 
-/// A forward jump of at least this many is not loss but a restart (A.1 `MAX_DROPOUT`).
+/// A forward jump of at least this size is a restart, not loss (A.1 `MAX_DROPOUT`).
 pub(crate) const DROPOUT_MAX: u16 = 3000;
-/// How far back a packet may be and still belong to the stream (A.1 `MAX_MISORDER`, here the window's size).
+/// How far behind a packet may be and still belong to the stream (A.1 `MAX_MISORDER`; also the window size).
 const MISORDER_MAX: u64 = 64;
 
-/// What a packet is to its stream.
+/// The position of a packet relative to its stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// The first packet of all, or of a new SSRC.
+    /// The first packet of the stream or of a new SSRC.
     First,
     /// In order, perhaps after a gap.
     Next,
@@ -17,14 +17,14 @@ pub enum Verdict {
     Late,
     /// Seen before.
     Duplicate,
-    /// Far outside of what was expected, or of another SSRC while the current one is alive: not to be passed on yet
-    /// (A.1: two in sequence make a restart).
+    /// Far from the expected sequence number, or from another SSRC while the current one is active. The packet is
+    /// dropped (A.1: a restart takes two packets in sequence).
     OutOfBounds,
-    /// The second of two packets in sequence on a new count: the sender has restarted.
+    /// The second packet in sequence after a jump: the sender has restarted.
     Restarted,
 }
 
-/// The count of one SSRC.
+/// The sequence state of one SSRC.
 #[derive(Debug, Clone)]
 pub(crate) struct Sequence {
     /// Extended highest sequence number: cycles in the upper bits.
@@ -33,28 +33,28 @@ pub(crate) struct Sequence {
     base: u64,
     /// Bit n: `highest - n` was received.
     window: u64,
-    /// What would come next if a jump was a restart (A.1 `bad_seq`).
+    /// The sequence number that would confirm a jump as a restart (A.1 `bad_seq`).
     restart_at: Option<u16>,
 }
 
 impl Sequence {
     pub(crate) fn new(first: u16) -> Self {
-        // One cycle of head room, so that a packet from before the first one has a place.
+        // Start one cycle up, so that a packet from before the first one does not underflow.
         let base = 0x1_0000 + u64::from(first);
         Self { highest: base, base, window: 1, restart_at: None }
     }
 
-    /// Extended highest sequence number, as a report block wants it.
+    /// The extended highest sequence number for a report block.
     pub(crate) fn highest_u32(&self) -> u32 {
         u32::try_from((self.highest - 0x1_0000) & 0xffff_ffff).unwrap_or(u32::MAX)
     }
 
-    /// How many packets there should have been so far (A.3).
+    /// The number of packets expected so far (A.3).
     pub(crate) fn expected(&self) -> u64 {
         self.highest - self.base + 1
     }
 
-    /// Notes one packet. After `Restarted` this count has ended, and the caller begins a new one.
+    /// Records one packet. After `Restarted` the caller must replace this `Sequence` with a new one.
     pub(crate) fn update(&mut self, sequence: u16) -> Verdict {
         let [.., high, low] = self.highest.to_be_bytes();
         let ahead = sequence.wrapping_sub(u16::from_be_bytes([high, low]));

@@ -1,29 +1,29 @@
-//! What the media workers have carried and dropped.
+//! Traffic counters of the media workers.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A reading of the counters; `sessions` and `ports_free` are of now, the rest only grows.
+/// A snapshot of the counters. `sessions` and `ports_free` are gauges; the rest only increase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct RtpCounters {
     /// Datagrams received.
     pub received: u64,
-    /// Octets of those.
+    /// Octets received.
     pub received_octets: u64,
     /// Datagrams sent.
     pub sent: u64,
-    /// Octets of those.
+    /// Octets sent.
     pub sent_octets: u64,
-    /// Datagrams received and not passed on: strays, doubles, held, unknown.
+    /// Datagrams received but not relayed: stray, duplicate, on hold or of an unknown payload type.
     pub dropped: u64,
-    /// Datagrams that the kernel did not take, or that were in hand when the process stood still.
+    /// Datagrams that the kernel rejected, or that were being processed when the process stalled.
     pub send_failed: u64,
     /// Events lost because their consumer was behind.
     pub events_dropped: u64,
-    /// Sessions that met a fault of ours.
+    /// Sessions closed after a panic.
     pub failed: u64,
     /// Sessions that are open.
     pub sessions: u64,
-    /// Pairs of ports that could be taken now or after their rest.
+    /// Port pairs that are free or cooling down.
     pub ports_free: usize,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct Counters {
     pub(super) sessions: AtomicU64,
 }
 
-/// What one worker has carried since it last told.
+/// One worker's counts since it last added them to [`Counters`].
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     pub(super) received: u64,

@@ -1,7 +1,7 @@
-//! DTLS handshakes (RFC 5764): by them a browser and we agree on the keys of its sound.
+//! DTLS-SRTP handshakes (RFC 5764), which establish the SRTP keys for WebRTC.
 //!
-//! They have a thread of their own, because one takes milliseconds of arithmetic, which the media workers must not miss. Workers hand over
-//! what comes from an address that ICE has proved, and send what is answered.
+//! Handshakes run on a dedicated thread, because each takes milliseconds of CPU that would delay a media worker.
+//! Workers forward DTLS datagrams from addresses that ICE has validated, and send the responses.
 
 use std::collections::HashMap;
 use std::io;
@@ -21,20 +21,20 @@ use super::identity::Identity;
 use super::worker::{Control, WorkerHandle};
 use super::{Event, SessionId};
 
-/// Datagrams that wait at most. What is dropped is sent again.
+/// Capacity of the datagram queue. The peer retransmits what is dropped.
 const WAITING_MAX: usize = 1_024;
-/// Handshakes at a time.
+/// Maximum number of concurrent handshakes.
 const OPEN_MAX: usize = 1_000;
-/// A handshake is given up, and one that is done forgotten, after so long.
+/// Handshake state is discarded after this time, whether or not the handshake has completed.
 const LASTS: Duration = Duration::from_secs(30);
-/// Of what is sent at a time.
+/// Initial size of the output buffer.
 const FLIGHT_MAX: usize = 2_048;
 
-/// Where workers hand over what comes.
+/// The queue through which workers pass DTLS datagrams to the handshake thread.
 #[derive(Clone)]
 pub(super) struct Handshakes(SyncSender<Flight>);
 
-/// A datagram of a handshake.
+/// A received DTLS datagram.
 pub(super) struct Flight {
     session: SessionId,
     end: EndId,
@@ -48,13 +48,13 @@ pub(super) fn open() -> (Handshakes, Receiver<Flight>) {
 }
 
 impl Handshakes {
-    /// False when it is dropped.
+    /// Queues a datagram. Returns false if it is dropped.
     pub(super) fn take(&self, session: SessionId, end: EndId, from: SocketAddr, datagram: &[u8]) -> bool {
         self.0.try_send(Flight { session, end, from, datagram: datagram.to_vec() }).is_ok()
     }
 }
 
-/// Starts the thread, which ends with the workers.
+/// Starts the handshake thread, which exits when the workers do.
 pub(super) fn start(
     identity: Identity,
     flights: Receiver<Flight>,
@@ -78,7 +78,7 @@ struct Desk {
     open: HashMap<(SessionId, EndId), Open>,
 }
 
-/// A handshake that began.
+/// The state of one handshake.
 struct Open {
     dtls: Dtls,
     to: SocketAddr,
@@ -136,7 +136,7 @@ impl Desk {
         }
     }
 
-    /// Carries out what a handshake wants. One that failed is over; the browser may begin another one.
+    /// Processes a handshake's output. A failed handshake is removed, and the browser may start another.
     fn go_on(&mut self, key: (SessionId, EndId), taken: Result<(), dimpl::Error>) {
         let (session, end) = key;
         let Some(open) = self.open.get_mut(&key) else { return };
@@ -159,31 +159,31 @@ impl Desk {
                     open.is_done = true;
                     let keys = keys_of(&material, profile);
                     let Some((keys, certificate)) = keys.zip(open.certificate) else {
-                        tracing::warn!(%profile, "a browser wants a cipher that the switch does not speak");
+                        tracing::warn!(%profile, "a browser negotiated an unsupported SRTP profile");
                         continue;
                     };
                     let event = Event::Handshake { session, end, certificate, keys };
                     if self.events.try_send(event).is_err() {
-                        // It begins anew when nothing is heard.
-                        tracing::warn!("the keys of a handshake are lost: too many events wait");
+                        // The browser is expected to start again when it receives no media.
+                        tracing::warn!("the keys of a DTLS handshake were dropped: the event queue is full");
                     }
                 }
                 _ => {}
             }
         }
         if let Err(error) = taken {
-            tracing::debug!(session = session.0, %error, "a handshake failed");
+            tracing::debug!(session = session.0, %error, "a DTLS handshake failed");
             self.open.remove(&key);
         }
     }
 }
 
-/// The first message of a handshake: a record of type 22, not encrypted, with a message of type 1 (RFC 6347 section 4.2.2).
+/// Whether this is a ClientHello: record type 22, epoch 0, handshake type 1 (RFC 6347 section 4.2.2).
 fn is_hello(datagram: &[u8]) -> bool {
     datagram.first() == Some(&22) && datagram.get(3..5) == Some(&[0, 0]) && datagram.get(13) == Some(&1)
 }
 
-/// The browser is the client.
+/// Derives the SRTP keys. The browser is always the DTLS client.
 fn keys_of(material: &[u8], profile: SrtpProfile) -> Option<Keys> {
     let suite = match profile {
         SrtpProfile::AES128_CM_SHA1_80 => Suite::Long,

@@ -1,5 +1,5 @@
-//! The certificate by which browsers know the switch. All nodes make the same one of a secret that they share, so that a call's next node needs
-//! no new handshake.
+//! The DTLS certificate for WebRTC. All nodes derive the same certificate from a shared secret, so a call needs no new
+//! handshake after a takeover.
 
 use p256::ecdsa::signature::Signer;
 use p256::ecdsa::{DerSignature, SigningKey};
@@ -19,7 +19,7 @@ pub(super) struct Identity {
     pub(super) fingerprint: [u8; 32],
 }
 
-/// Signs the same by the same octets (RFC 6979), which the certificate's own signature needs.
+/// A deterministic ECDSA signer (RFC 6979), so that every node produces the same self-signature.
 struct Signing {
     key: SigningKey,
     public: Vec<u8>,
@@ -43,14 +43,14 @@ impl rcgen::SigningKey for Signing {
 }
 
 impl Identity {
-    /// Of a shared secret.
+    /// Derives the certificate and key from a shared secret.
     pub(super) fn of(secret: &[u8; 32]) -> Result<Identity, String> {
         let drawn = Sha256::new().chain_update(secret).chain_update(b"browsers' key").finalize();
         let key = SigningKey::from_slice(&drawn).map_err(|error| error.to_string())?;
         let private = key.to_pkcs8_der().map_err(|error| error.to_string())?.as_bytes().to_vec();
         let public = key.verifying_key().to_sec1_point(false).as_bytes().to_vec();
         let mut params = CertificateParams::default();
-        // Browsers ask for its fingerprint alone. Firefox wants a number that no other certificate has.
+        // Browsers check only the fingerprint, but Firefox also requires a unique serial number.
         params.serial_number = Some(Sha256::digest(&public).get(..16).unwrap_or_default().to_vec().into());
         params.not_before = date_time_ymd(2024, 1, 1);
         params.not_after = date_time_ymd(2124, 1, 1);

@@ -1,5 +1,4 @@
-//! How datagrams come from and go to the kernel, behind a trait, so that another way (several datagrams in one system
-//! call, a shared socket) can be measured against this one.
+//! Datagram I/O behind a trait, so that alternatives (batched system calls, a shared socket) can be benchmarked.
 
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, UdpSocket};
@@ -7,14 +6,14 @@ use std::net::{SocketAddr, UdpSocket};
 /// Largest datagram that is relayed; a longer one is dropped.
 pub(super) const DATAGRAM_MAX: usize = 4096;
 
-/// A way to read and write datagrams.
+/// Reads and writes datagrams.
 pub(super) trait PacketIo {
-    /// Reads one datagram; `None` when there is none. One longer than the buffer counts as longer than
-    /// [`DATAGRAM_MAX`].
+    /// Reads one datagram, or returns `None` if none is waiting. A datagram that overflows the buffer is reported as
+    /// longer than [`DATAGRAM_MAX`].
     fn receive(&mut self, socket: &UdpSocket, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>>;
-    /// Hands one datagram over; it may be kept until [`PacketIo::flush`].
+    /// Sends one datagram. It may be buffered until [`PacketIo::flush`].
     fn send(&mut self, socket: &UdpSocket, packet: &[u8], to: SocketAddr) -> bool;
-    /// Hands over what was kept.
+    /// Sends any buffered datagrams.
     fn flush(&mut self);
 }
 

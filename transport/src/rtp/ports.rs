@@ -1,4 +1,4 @@
-//! Pairs of ports: an even one for RTP and the odd one above it for RTCP (RFC 3550 section 11).
+//! Port pairs: an even port for RTP and the next odd port for RTCP (RFC 3550 section 11).
 
 use std::collections::VecDeque;
 use std::io;
@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use super::{OpenError, lock};
 
-/// Pairs tried before giving up: another program may hold some of our range.
+/// Pairs to try before giving up. Another program may have bound part of the range.
 const TRIES: usize = 32;
 
-/// The pairs that are free. Their order is random, so that the next one can't be guessed.
+/// The free port pairs, in random order so that the next one is unpredictable.
 #[derive(Debug)]
 pub(super) struct PortPool {
     listen: IpAddr,
     free: VecDeque<u16>,
-    /// Pairs that rest, in the order in which their rest ends.
+    /// Released pairs with the end of their cool-down, earliest first.
     resting: VecDeque<(u64, u16)>,
     cool_down_us: u64,
 }
@@ -48,7 +48,7 @@ impl PortPool {
         self.free.len() + self.resting.len()
     }
 
-    /// Takes a pair that has rested.
+    /// Allocates a pair that is not cooling down.
     pub(super) fn take(&mut self, now_us: u64) -> Option<u16> {
         while let Some((_, port)) = self.resting.front().copied().filter(|(until, _)| *until <= now_us) {
             self.resting.pop_front();
@@ -57,14 +57,14 @@ impl PortPool {
         self.free.pop_front()
     }
 
-    /// Gives a pair back.
+    /// Releases a pair and starts its cool-down.
     pub(super) fn give_back(&mut self, now_us: u64, port: u16) {
         self.resting.push_back((now_us.saturating_add(self.cool_down_us), port));
     }
 }
 
 impl EndSockets {
-    /// Takes a pair from the pool and binds it. A pair that another program holds goes to rest.
+    /// Allocates and binds a pair. A pair that another program has bound goes into cool-down.
     pub(super) fn bind(pool: &Mutex<PortPool>, now_us: u64) -> Result<Self, OpenError> {
         for _ in 0..TRIES {
             let (listen, port) = {
@@ -99,7 +99,7 @@ impl EndSockets {
     }
 }
 
-/// Fisher and Yates, with xorshift: unpredictable enough for an order.
+/// A Fisher-Yates shuffle with xorshift, which is unpredictable enough for port order.
 fn shuffle(ports: &mut [u16], random: u64) {
     let mut state = random | 1;
     for last in (1..ports.len()).rev() {

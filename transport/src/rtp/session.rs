@@ -1,4 +1,4 @@
-//! The handle of a session: what a call uses to direct its media.
+//! The session handle through which a call controls its media.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -15,12 +15,12 @@ use tokio::sync::oneshot;
 use super::worker::Control;
 use super::{EngineShared, OpenError, lock, seed};
 
-/// Names a session within one run of the engine.
+/// Identifies a session within one run of the engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SessionId(pub u64);
 
 impl SessionId {
-    /// Which of so many workers has it.
+    /// The index of the worker that owns this session.
     pub(super) fn worker(self, workers: usize) -> usize {
         let workers = u64::try_from(workers.max(1)).unwrap_or(1);
         usize::try_from(self.0 % workers).unwrap_or(0)
@@ -30,33 +30,33 @@ impl SessionId {
 /// The counters of a session's ends.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct SessionCounters {
-    /// By end, in order of their ids.
+    /// Indexed by end ID.
     pub ends: Vec<EndCounters>,
 }
 
-/// Why a plan was not taken.
+/// The reason why a plan was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// The session was closed.
     #[error("the session is closed")]
     Closed,
-    /// The worker is too far behind to take orders.
+    /// The worker's command queue is full.
     #[error("the media worker is overloaded")]
     Busy,
 }
 
-/// A handle; clones name the same session. Dropping it closes nothing.
+/// A handle to a session. Clones refer to the same session, and dropping a handle does not close it.
 #[derive(Debug, Clone)]
 pub struct Session {
     shared: Arc<Shared>,
     engine: Arc<EngineShared>,
 }
 
-/// The last counters of a session that was closed, once its worker has closed it. Need not be awaited.
+/// Resolves to a session's final counters once its worker has closed it. Awaiting it is optional.
 #[derive(Debug)]
 pub struct Closing(oneshot::Receiver<SessionCounters>);
 
-/// What the handles and the worker of a session share. The worker touches it about once a second, never for a packet.
+/// State shared by a session's handles and its worker. The worker accesses it about once per second, never per packet.
 #[derive(Debug)]
 pub(super) struct Shared {
     pub(super) id: SessionId,
@@ -83,7 +83,7 @@ impl Session {
         self.shared.id
     }
 
-    /// The address that the session description of an end names for RTP; RTCP is one port above.
+    /// The RTP address to advertise in an end's SDP. RTCP uses the next port.
     pub fn local_rtp(&self, end: EndId) -> Option<SocketAddr> {
         lock(&self.shared.locals).get(usize::try_from(end.0).ok()?).copied()
     }
@@ -93,7 +93,7 @@ impl Session {
         lock(&self.shared.locals).len()
     }
 
-    /// Adds an end with ports of its own. It does nothing before a plan names it.
+    /// Adds an end with its own port pair. It stays inactive until a plan names it.
     pub fn add_end(&self) -> Result<EndId, OpenError> {
         if self.is_closed() {
             return Err(OpenError::Closed);
@@ -105,12 +105,12 @@ impl Session {
         let sockets = self.engine.bind_end()?;
         let end = EndId(u32::try_from(locals.len()).map_err(|_| OpenError::TooManyEnds)?);
         locals.push(self.engine.advertised(&sockets));
-        // Told under the lock, so that the worker counts ends in the same order.
+        // Sent under the lock, so that the worker numbers the ends in the same order.
         self.tell(Control::AddEnd { session: self.id(), sockets, seed: seed() });
         Ok(end)
     }
 
-    /// Hands a plan to the worker, which carries it out within a millisecond or so. Never waits.
+    /// Sends a plan to the worker, which applies it within about a millisecond. Never blocks.
     pub fn apply(&self, plan: MediaPlan) -> Result<(), Refused> {
         if self.is_closed() {
             return Err(Refused::Closed);
@@ -124,19 +124,19 @@ impl Session {
         }
     }
 
-    /// The counters as of now. `None` when the session is closed.
+    /// The current counters, or `None` if the session is closed.
     pub async fn counters(&self) -> Option<SessionCounters> {
         let (reply, counters) = oneshot::channel();
         self.tell(Control::Count { session: self.id(), reply });
         counters.await.ok()
     }
 
-    /// The counters as the worker published them last, at most about a second ago; after the close, the final ones.
+    /// The counters that the worker last published, at most about a second ago. After closing, the final counters.
     pub fn last_counters(&self) -> SessionCounters {
         lock(&self.shared.published).clone()
     }
 
-    /// Closes the session, for all handles. The ports come free after their rest.
+    /// Closes the session for all handles. Its ports become free after their cool-down.
     pub fn close(&self) -> Closing {
         let (reply, counters) = oneshot::channel();
         lock(&self.engine.sessions).remove(&self.id());
@@ -146,7 +146,7 @@ impl Session {
         Closing(counters)
     }
 
-    /// Whether it was closed, by anyone.
+    /// Whether the session has been closed.
     pub fn is_closed(&self) -> bool {
         self.shared.closed.load(Ordering::SeqCst)
     }
@@ -157,7 +157,7 @@ impl Session {
 }
 
 impl SessionCounters {
-    /// The worse of all directions, for the call detail record; `None` when nobody sent anything.
+    /// The worst quality over all directions, for the CDR. `None` if no RTP was received.
     pub fn quality(&self, codec: Impairment) -> Option<Quality> {
         let of_end = |end: &EndCounters| quality(&end.received, end.rtt_us, codec);
         self.ends.iter().map(of_end).fold(None, worse)
@@ -165,7 +165,7 @@ impl SessionCounters {
 }
 
 impl Future for Closing {
-    /// `None` when the session was closed before.
+    /// `None` if the session was already closed.
     type Output = Option<SessionCounters>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {

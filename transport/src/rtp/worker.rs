@@ -1,8 +1,9 @@
-//! A media worker: one thread, one `epoll`, the sockets and relay machines of its sessions.
+//! A media worker: one thread and one `epoll` instance, with the sockets and relays of its sessions.
 //!
-//! Each turn it waits for readable sockets, relays what they hold, takes orders, and every 20 ms looks after one
-//! fiftieth of its sessions (reports due, silence, counters to publish), so that a second's housekeeping never delays
-//! packets at once. In each of these rounds it also has the sessions speak that have nodes. A panic in one session's machine closes that session and nothing else.
+//! Each loop iteration waits for readable sockets, relays their packets and handles commands. Every 20 ms a round polls
+//! the processors, mixes conferences, and does housekeeping (RTCP reports, media timeouts, counters) for one fiftieth
+//! of the sessions, so that housekeeping never delays packets for long. A panic in a session's relay closes only that
+//! session.
 
 mod commands;
 mod conferences;
@@ -36,26 +37,26 @@ use live::{Live, Socket};
 
 pub(super) use commands::{Control, WorkerHandle};
 
-/// Sockets taken from one wait.
+/// Maximum number of sockets returned by one wait.
 const READY_MAX: usize = 256;
-/// Datagrams read from one socket before the others get their turn. A second one is rarely there, and `epoll` is level
-/// triggered, so asking again would cost a system call for nothing.
+/// Datagrams read from one socket per wake-up. A second one is rare and `epoll` is level-triggered, so another read
+/// would usually waste a system call.
 const READS: usize = 1;
 /// Time between two rounds of housekeeping.
 const ROUND_US: u64 = 20_000;
-/// The worker has not meant to sleep since it last looked at the clock.
+/// The worker has not slept on purpose since it last read the clock.
 const NO_SLEEP: u64 = 0;
-/// Datagrams that are dropped after a standstill at most: more than the kernel keeps for all sockets of a worker.
+/// Maximum number of datagrams discarded after a stall. It exceeds what the kernel buffers for all sockets of a worker.
 const STALE_MAX: u64 = 1_000_000;
-/// Rounds until every session was looked after once.
+/// Rounds that housekeeping takes to visit every session once.
 const ROUNDS: usize = 50;
-/// Priority of the workers' threads: sound goes before signalling when the processors are full. It costs and saves
-/// nothing while there is idle time.
+/// The nice value of worker threads, which gives media priority over signalling under CPU saturation. It has no effect
+/// while there is idle time.
 const NICE: i32 = -10;
-/// The token of the eventfd by which orders are announced.
+/// The `epoll` token of the eventfd that signals new commands.
 const WAKE: u64 = u64::MAX;
 
-/// What a worker uses and shares.
+/// The resources that all workers share.
 #[derive(Clone)]
 pub(super) struct Surroundings {
     pub(super) clock: Arc<dyn Clock>,
@@ -76,10 +77,10 @@ struct Worker {
     slots: Vec<Option<Live>>,
     free_slots: Vec<usize>,
     by_id: std::collections::HashMap<super::SessionId, usize>,
-    /// Sessions whose plan has nodes or keep-alives.
+    /// The slots of sessions with processors or keep-alives, which need the 20 ms tick.
     speaking: Vec<usize>,
     mixing: Mixing,
-    /// The slot that is being worked on, in case it panics.
+    /// The slot being processed, to identify the session if it panics.
     current: Option<usize>,
     hands: live::Hands<Watched<OneByOne>>,
     buffer: Vec<u8>,
@@ -126,7 +127,7 @@ pub(super) fn start(number: usize, around: Surroundings) -> io::Result<WorkerHan
 }
 
 impl Surroundings {
-    /// Hands on what the nodes of a session have to say. Each is said once.
+    /// Forwards a session's processor events. An event that finds the queue full is lost.
     fn report(&self, live: &mut Live) {
         while let Some(event) = live.relay.poll_event() {
             if self.events.try_send(Event::Node { session: live.shared.id, event }).is_err() {
@@ -138,7 +139,7 @@ impl Surroundings {
 
 impl Worker {
     fn run(&mut self) {
-        // Of the calling thread only, on Linux. Without the right to do so (CAP_SYS_NICE) it stays as it is.
+        // On Linux this affects only the calling thread. Without CAP_SYS_NICE it fails, and the priority is unchanged.
         let _ = rustix::process::setpriority_process(None, NICE);
         let mut ready = Vec::with_capacity(READY_MAX);
         while !self.stopped {
@@ -152,7 +153,7 @@ impl Worker {
     fn turn(&mut self, ready: &mut Vec<Ready>) {
         ready.clear();
         let timeout = self.timeout();
-        // An interrupted wait is an empty one.
+        // An interrupted wait is treated as returning no events.
         let _ = epoll::wait(&self.epoll, spare_capacity(ready), timeout.as_ref());
         self.notice_stall(timeout.map_or(u64::MAX, |_| self.next_round_us));
         for event in ready.drain(..) {
@@ -171,8 +172,8 @@ impl Worker {
         }
     }
 
-    /// A thread that comes to itself long after its time was stopped with its process: what waits at its sockets is old, and
-    /// belongs to what others may carry by now. True if it was so.
+    /// Detects that the process was frozen, and if so discards all buffered datagrams and returns true. They are stale,
+    /// and another node may have taken over their calls.
     fn notice_stall(&mut self, asleep_until_us: u64) -> bool {
         let Some(late_us) = self.hands.io.look(asleep_until_us) else { return false };
         let mut dropped = 0;
@@ -186,14 +187,14 @@ impl Worker {
         tracing::warn!(
             late_ms = late_us / 1000,
             dropped,
-            "media stood still: what waited meanwhile is dropped"
+            "a media worker stalled: the packets queued meanwhile were dropped"
         );
         self.hands.tally.received += dropped;
         self.hands.tally.dropped += dropped;
         true
     }
 
-    /// Until the next round; for ever when there is nothing to look after.
+    /// The time until the next round, or `None` (wait forever) if there are no sessions.
     fn timeout(&self) -> Option<Timespec> {
         if self.by_id.is_empty() {
             return None;
@@ -210,7 +211,7 @@ impl Worker {
         }
     }
 
-    /// Reads one datagram and passes it on. False when there was none.
+    /// Reads and relays one datagram. Returns false if there was none.
     fn relay_one(&mut self, at: Socket) -> bool {
         self.current = Some(at.slot);
         let Some(socket) = self.slots.get(at.slot).and_then(|live| live.as_ref()?.socket(at)) else {
@@ -222,7 +223,7 @@ impl Worker {
         };
         self.hands.tally.received += 1;
         self.hands.tally.received_octets += len as u64;
-        // A process is stopped as it returns from the kernel, so the look at the clock comes after the read.
+        // A process is stopped on its return from the kernel, so check the clock after the read.
         if self.notice_stall(NO_SLEEP) {
             self.hands.tally.dropped += 1;
             return false;
@@ -240,9 +241,9 @@ impl Worker {
         true
     }
 
-    /// Nodes speak every 20 ms. What they say falls due by their own count, so that a late round is made up for.
+    /// Sends the packets that processors have due. They keep their own clocks and so catch up after a late round.
     fn have_nodes_speak(&mut self, now_us: u64) {
-        // One after the other by its place: whatever panics here, the others are still known.
+        // Iterate by index, so that the list survives a panic in one session.
         for at in 0..self.speaking.len() {
             self.current = self.speaking.get(at).copied();
             let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
@@ -265,13 +266,13 @@ impl Worker {
             if let Some(event) = live.silence(now_us, self.around.silence_us) {
                 match self.around.events.try_send(event) {
                     Ok(()) => live.silence_told = true,
-                    // Told again at the next round.
+                    // Retried at this session's next housekeeping.
                     Err(_) => {
                         self.around.counters.events_dropped.fetch_add(1, Ordering::Relaxed);
                     }
                 }
             }
-            // One that is lost is told again after a while.
+            // A dropped event is repeated after the next period.
             if let Some(event) = live.end_silence(now_us, self.around.silence_us)
                 && self.around.events.try_send(event).is_err()
             {
@@ -281,7 +282,7 @@ impl Worker {
         self.current = None;
     }
 
-    /// The session in hand has panicked: its machine can't be trusted any more.
+    /// Closes the current session after a panic, because its state may be inconsistent.
     fn fail_current(&mut self) {
         let Some(slot) = self.current.take() else { return };
         let Some(live) = self.slots.get(slot).and_then(Option::as_ref) else { return };

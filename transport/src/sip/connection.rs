@@ -1,4 +1,4 @@
-//! One connection of whatever kind: a task that cuts what it reads into messages and writes what is queued, one message at a time.
+//! The task of one TCP, TLS or WebSocket connection. It frames incoming messages and writes queued ones, one at a time.
 
 use std::convert::Infallible;
 use std::io;
@@ -21,15 +21,15 @@ use super::tls::{self, Certificate};
 use super::websocket;
 use super::{CloseReason, Gate, Incoming, Limits, Path};
 
-/// The answer to a keep-alive (RFC 5626 section 4.4.1).
+/// The response to a CRLF keep-alive (RFC 5626 section 4.4.1).
 const PONG: Bytes = Bytes::from_static(b"\r\n");
 
-/// What was asked before something that can't be cut into messages is answered within this.
+/// After a framing error, the connection stays open this long to send responses to earlier requests.
 const LAST_ANSWERS: Duration = Duration::from_millis(500);
-/// The peer is told that this is the end for so long.
+/// Timeout for a graceful shutdown.
 const GOODBYE: Duration = Duration::from_secs(1);
 
-/// What every connection uses.
+/// The resources that all connections share.
 #[derive(Debug)]
 pub(super) struct Shared {
     pub(super) limits: Limits,
@@ -43,20 +43,20 @@ pub(super) struct Shared {
 pub(super) struct Connection {
     path: Path,
     queue: Receiver<Bytes>,
-    /// Ends when the connection is to be reset.
+    /// Resolves when the connection must be reset.
     reset: oneshot::Receiver<Infallible>,
     shared: Shared,
     framer: Framer,
-    /// What is left of the message that is being written.
+    /// The unwritten remainder of the current message.
     writing: Bytes,
-    /// Something was written that may not have left.
+    /// Written data may still be buffered and needs a flush.
     unflushed: bool,
     pong_due: bool,
-    /// When the message that is being written began to wait, or the last whole message came or went.
+    /// The time of the last activity, from which the idle and write timeouts count.
     since: Instant,
-    /// When the message that is not whole yet began to come.
+    /// When the first octets of the current incomplete message arrived.
     partial: Option<Instant>,
-    /// What comes can't be read: answers leave until then, and no more is taken.
+    /// Set after a framing error: reading has stopped, and responses are sent until this time.
     deaf_until: Option<Instant>,
 }
 
@@ -77,7 +77,7 @@ impl Connection {
         self.path
     }
 
-    /// Opens the connection, by TLS if the far end has to prove a name, then runs it.
+    /// Connects, with TLS if there is a server name to verify, and then runs the connection.
     pub(super) async fn open(
         self,
         socket: TcpSocket,
@@ -99,7 +99,7 @@ impl Connection {
         }
     }
 
-    /// Answers a phone that wants TLS, then runs it.
+    /// Accepts the TLS handshake of an incoming connection, and then runs the connection.
     pub(super) async fn secure(self, stream: TcpStream, with: Certificate, connections: Connections) {
         match timeout(self.shared.limits.connect_timeout, tls::accept(stream, &with)).await {
             Ok(Ok(stream)) => self.run(stream, connections).await,
@@ -111,13 +111,13 @@ impl Connection {
         }
     }
 
-    /// Runs it as a WebSocket, whose first octets may have been read already.
+    /// Runs the connection as a WebSocket. `read` holds any octets that were already read.
     pub(super) async fn run_framed(self, stream: impl Stream, read: Vec<u8>, connections: Connections) {
         let octets_max = self.shared.limits.message_octets_max;
         self.run(websocket::over(stream, read, octets_max).await, connections).await;
     }
 
-    /// Carries messages until either side ends it.
+    /// Sends and receives messages until either side closes the connection.
     pub(super) async fn run(mut self, mut stream: impl Carrier, connections: Connections) {
         self.since = Instant::now();
         let reason = match self.prepare(stream.tcp()) {
@@ -125,7 +125,7 @@ impl Connection {
             Err(_) => CloseReason::Failed,
         };
         match reason {
-            // Whatever the kernel holds goes with the connection. A socket that can't do that has none.
+            // Zero linger makes the close discard unsent data. If setting it fails, the socket has none left.
             CloseReason::Lapsed => drop(stream.tcp().set_zero_linger()),
             CloseReason::ByUs | CloseReason::Framing => drop(timeout(GOODBYE, stream.shutdown()).await),
             _ => {}
@@ -182,12 +182,12 @@ impl Connection {
         }
     }
 
-    /// Something is on its way to the peer.
+    /// Whether a write is in progress.
     fn is_busy(&self) -> bool {
         !self.writing.is_empty() || self.unflushed
     }
 
-    /// Until when the peer has to do what is waited for, and what it is called when it doesn't.
+    /// The next timeout and the close reason to use if it expires.
     fn deadline(&self) -> (Instant, CloseReason) {
         if let Some(until) = self.deaf_until {
             return (until, CloseReason::Framing);
@@ -223,7 +223,8 @@ impl Connection {
         Ok(())
     }
 
-    /// The consumer finds what is wrong with it, and tells the peer. What is right but for having no length is none of a stream's.
+    /// Passes on the head of an unframeable message if it is malformed, so that the consumer can send an error
+    /// response. A message that only lacks Content-Length is not passed on, because it is invalid on a stream.
     async fn refuse_uncut(&mut self) -> Result<(), CloseReason> {
         match self.framer.uncut().filter(|head| Message::parse(head.clone()).is_err()) {
             Some(bytes) => self.take(Frame::Message(bytes)).await,
@@ -267,7 +268,7 @@ impl Connection {
         }
     }
 
-    /// Answers a keep-alive between messages. It names no call, so the gate is not asked.
+    /// Answers a keep-alive between messages. The pong concerns no call, so it bypasses the gate.
     fn pong(&mut self) {
         if self.pong_due && !self.is_busy() {
             self.pong_due = false;
@@ -275,7 +276,7 @@ impl Connection {
         }
     }
 
-    /// Begins a message, if this node may still say it.
+    /// Starts writing a message, unless this node is fenced.
     fn begin(&mut self, message: Bytes) {
         if !self.shared.gate.may_send(&self.path, &message) {
             return self.shared.counters.fenced.add();
@@ -285,7 +286,7 @@ impl Connection {
         self.shared.counters.sent.add();
     }
 
-    /// So much was written; nothing: what was written before has left.
+    /// Records that `len` octets were written. Zero means that a flush has completed.
     fn written(&mut self, len: usize) {
         self.since = Instant::now();
         self.unflushed = len > 0;

@@ -1,4 +1,4 @@
-//! The table of connections, with its limits.
+//! The connection table and its limits.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -44,20 +44,20 @@ struct Table {
     open: HashMap<u64, Open>,
     by_remote: HashMap<SocketAddr, u64>,
     per_source: HashMap<IpAddr, usize>,
-    /// Those that nobody vouched for, and when they came.
+    /// The unauthenticated connections, with their IDs and start times.
     strangers: Option<Places<IpAddr, (u64, Instant)>>,
 }
 
 #[derive(Debug)]
 struct Open {
     path: Path,
-    /// Dropped when the connection is to end after what is queued.
+    /// Dropped to close the connection after its queued messages.
     queue: Option<Sender<Bytes>>,
-    /// Dropped when the connection is to be reset.
+    /// Dropped to reset the connection.
     life: Option<oneshot::Sender<Infallible>>,
-    /// What stands in the certificate of the far end, to which we connected.
+    /// The verified server name of an outgoing TLS connection.
     name: Option<ServerName<'static>>,
-    /// Its place among the strangers.
+    /// The connection's slot in `Table::unauthenticated`.
     stranger: Option<u64>,
 }
 
@@ -87,7 +87,7 @@ impl Connections {
             return Err(SendError::TooLarge);
         }
         let table = self.table();
-        // The number alone does not do: a path that is remembered from before a restart may bear another phone's.
+        // Compare the whole path: one stored before a restart may have the ID of another phone's connection.
         let open = table.open.get(&path.connection).filter(|open| open.path == *path);
         let open = open.ok_or(SendError::Closed)?;
         let queue = open.queue.as_ref().ok_or(SendError::Closed)?;
@@ -100,7 +100,7 @@ impl Connections {
         })
     }
 
-    /// Takes over an accepted stream, or drops it.
+    /// Takes over an accepted stream, or drops it if a limit is reached.
     pub(super) fn accept(&self, stream: TcpStream, remote: SocketAddr, with: Option<&Certificate>) {
         let Ok(local) = stream.local_addr() else { return };
         let transport = if with.is_some() { Transport::Tls } else { Transport::Tcp };
@@ -111,7 +111,7 @@ impl Connections {
         }
     }
 
-    /// Takes over a WebSocket whose handshake is done, or drops it.
+    /// Takes over a WebSocket after its handshake, or drops it if a limit is reached.
     pub(super) fn adopt(&self, stream: impl Stream, read: Vec<u8>) {
         let transport = if stream.is_secure() { Transport::Wss } else { Transport::Ws };
         let (local, remote) = (stream.tcp().local_addr(), stream.tcp().peer_addr());
@@ -120,14 +120,14 @@ impl Connections {
         self.inner.runtime.spawn(connection.run_framed(stream, read, self.clone()));
     }
 
-    /// A connection of somebody who has proved nothing yet.
+    /// Registers an incoming connection as unauthenticated.
     fn welcome(&self, transport: Transport, local: SocketAddr, remote: SocketAddr) -> Option<Connection> {
         let connection = self.register(transport, local, remote).ok()?;
         self.table().estrange(connection.path().connection);
         Some(connection)
     }
 
-    /// Who is at the far end has proved it: this connection goes for no stranger's sake.
+    /// Records that the peer has authenticated, which protects the connection from eviction.
     pub(super) fn vouch(&self, path: &Path) {
         let mut table = self.table();
         let Table { open, strangers, .. } = &mut *table;
@@ -138,7 +138,7 @@ impl Connections {
         }
     }
 
-    /// Closes strangers' connections that are older than this, on which nobody has proved anything.
+    /// Closes connections that have stayed unauthenticated for too long.
     pub(super) fn close_old_strangers(&self) {
         let mut table = self.table();
         let after = self.inner.limits.stranger_timeout;
@@ -171,14 +171,14 @@ impl Connections {
 
     pub(super) fn close(&self, path: &Path) {
         let mut table = self.table();
-        // A path of a former process may have the number of another connection now.
+        // A path from before a restart may have the ID of another connection.
         if let Some(open) = table.open.get_mut(&path.connection).filter(|open| open.path == *path) {
             open.queue = None;
             table.by_remote.retain(|_, id| *id != path.connection);
         }
     }
 
-    /// Closes those whose own end this says, each after what is queued on it.
+    /// Closes the connections whose local address matches, each after its queued messages.
     pub(super) fn close_at(&self, is_over: impl Fn(IpAddr) -> bool) {
         let mut table = self.table();
         let Table { open, by_remote, .. } = &mut *table;
@@ -188,7 +188,7 @@ impl Connections {
         }
     }
 
-    /// Resets those with these ends; gives how many.
+    /// Resets the connections with these address pairs and returns their number.
     pub(super) fn reset(&self, ends: &HashSet<Ends>) -> usize {
         let mut table = self.table();
         let is_held = |path: &Path| ends.contains(&(path.local, path.remote));
@@ -202,11 +202,11 @@ impl Connections {
         table.open.values_mut().for_each(|open| open.queue = None);
     }
 
-    /// A connection has ended: forget it and tell the consumer.
+    /// Removes a closed connection and notifies the consumer.
     pub(super) async fn ended(&self, path: Path, reason: super::CloseReason) {
         self.table().remove(&path);
         tracing::debug!(%path, ?reason, "connection ended");
-        // No consumer: the transport itself is gone.
+        // The send fails only if the consumer has shut down.
         let _ = self.inner.consumer.send(Incoming::Closed { path, reason }).await;
     }
 
@@ -238,7 +238,7 @@ impl Connections {
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
-        // The table is whole between any two statements of its methods.
+        // The table is consistent between any two statements, so poisoning can be ignored.
         self.inner.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -246,7 +246,7 @@ impl Connections {
 struct TooMany;
 
 impl Table {
-    /// Who is at the far end of one by TLS has proved this name and no other.
+    /// Finds an open connection to `remote`. A TLS connection is reused only for the name that it verified.
     fn to(&self, remote: SocketAddr, name: Option<&ServerName<'static>>) -> Option<Path> {
         let open = self.open.get(self.by_remote.get(&remote)?)?;
         (open.queue.is_some() && open.name.as_ref() == name).then_some(open.path)
@@ -274,7 +274,7 @@ impl Table {
         Some(path)
     }
 
-    /// Sends away the oldest of a host's connections on which nobody has proved anything; false when there is none.
+    /// Evicts the oldest unauthenticated connection of a host's network. Returns false if there is none.
     fn makes_room(&mut self, host: IpAddr) -> bool {
         let oldest = self.strangers.as_ref().and_then(|strangers| strangers.oldest_of(&network(host)));
         let Some((connection, _)) = oldest.copied() else { return false };
@@ -282,7 +282,7 @@ impl Table {
         true
     }
 
-    /// Nobody has proved anything on this one yet; another such one goes when they are too many.
+    /// Tracks a connection as unauthenticated, and evicts another such connection if there are too many.
     fn estrange(&mut self, connection: u64) {
         let Table { open, strangers, .. } = self;
         let (Some(open), Some(strangers)) = (open.get_mut(&connection), strangers) else { return };
@@ -323,7 +323,7 @@ impl Table {
     }
 }
 
-/// A socket that leaves from our address, so that the peer sees the node that it knows.
+/// A socket bound to the node's SIP address, so that the peer sees the source address that it expects.
 fn outgoing_socket(local: IpAddr, remote: SocketAddr) -> std::io::Result<(TcpSocket, SocketAddr)> {
     let socket = if remote.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     socket.bind(SocketAddr::new(local, 0))?;

@@ -1,8 +1,8 @@
-//! What the SIP sockets have carried and refused.
+//! Traffic counters of the SIP transport.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A reading of the counters; all but `connections` only grow.
+/// A snapshot of the counters. `connections` is a gauge; the rest only increase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct SipCounters {
     /// Messages received.
@@ -13,13 +13,13 @@ pub struct SipCounters {
     pub dropped: u64,
     /// Messages refused because a connection or socket was congested.
     pub congested: u64,
-    /// Messages that the gate stopped.
+    /// Messages blocked by fencing.
     pub fenced: u64,
     /// Keep-alives.
     pub keepalives: u64,
     /// Datagrams and streams that were too long or could not be framed.
     pub malformed: u64,
-    /// Connections closed because a message on them did not come whole in time.
+    /// Connections closed because a message was not completed in time.
     pub partial: u64,
     /// Connections accepted or opened.
     pub connections_opened: u64,

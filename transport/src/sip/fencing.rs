@@ -1,9 +1,9 @@
-//! What the kernel still holds when the epoch ends under which this node said it: nobody may hear it any more, so the
-//! connections are reset.
+//! Resets connections that have unacknowledged data when this node's lease epoch ends, so that the data is never
+//! delivered.
 //!
-//! Authority is asked before each write, but a stream's bytes stay with the kernel until the peer has acknowledged them, and
-//! are sent anew until then. How many there are is read from the kernel's own table, once at each lapse; healthy connections
-//! hold none and live on.
+//! The gate is checked before each write, but the kernel retransmits TCP data until the peer acknowledges it. At each
+//! lapse the send queue sizes are read from the kernel's TCP table. Healthy connections have empty queues and stay
+//! open.
 
 use std::collections::HashSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -15,17 +15,17 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::Gate;
 use super::connections::Connections;
 
-/// How often the gate is looked at.
+/// How often the gate's epoch is polled.
 const LOOK: Duration = Duration::from_millis(50);
-/// Every so many looks, strangers who waited too long are sent away.
+/// Expired unauthenticated connections are closed once per this many polls.
 const STRANGERS_EVERY: u32 = 20;
-/// The tables of this process's network namespace.
+/// The TCP tables of this process's network namespace.
 const TABLES: [&str; 2] = ["/proc/self/net/tcp", "/proc/self/net/tcp6"];
 
-/// Both ends of a connection, ours first.
+/// The local and remote address of a connection.
 pub(super) type Ends = (SocketAddr, SocketAddr);
 
-/// Resets connections at each lapse, until the transport ends.
+/// Resets connections at each lapse, until the transport stops.
 pub(super) async fn watch(gate: Arc<dyn Gate>, connections: Connections) {
     super::restart::restarting(connections.counters(), || follow(&*gate, &connections)).await;
 }
@@ -46,7 +46,7 @@ async fn follow(gate: &dyn Gate, connections: &Connections) {
             if count > 0 {
                 tracing::warn!(
                     count,
-                    "this node may not speak: connections with bytes that it can't take back are reset"
+                    "this node's lease lapsed: connections with unacknowledged data were reset"
                 );
             }
         }
@@ -54,13 +54,13 @@ async fn follow(gate: &dyn Gate, connections: &Connections) {
     }
 }
 
-/// The connections of this network namespace whose peers have not acknowledged all.
+/// The connections in this network namespace that have unacknowledged data.
 fn unacknowledged() -> HashSet<Ends> {
     let tables = TABLES.map(|path| std::fs::read_to_string(path).unwrap_or_default());
     tables.iter().flat_map(|table| table.lines().skip(1)).filter_map(holding).collect()
 }
 
-/// A row of `/proc/net/tcp` (proc(5)) whose send queue holds something.
+/// Parses a row of `/proc/net/tcp` (proc(5)), and returns its addresses if its send queue is not empty.
 fn holding(row: &str) -> Option<Ends> {
     let mut columns = row.split_whitespace().skip(1);
     let (local, remote) = (address(columns.next()?)?, address(columns.next()?)?);
@@ -68,7 +68,7 @@ fn holding(row: &str) -> Option<Ends> {
     (u32::from_str_radix(queued, 16).ok()? > 0).then_some((local, remote))
 }
 
-/// Hexadecimal, each 32 bits in the byte order of the machine; the port as it is.
+/// Parses a hexadecimal address. Each 32-bit word of the IP address is in host byte order; the port is a plain number.
 fn address(text: &str) -> Option<SocketAddr> {
     let (ip, port) = text.split_once(':')?;
     let word = |at: usize| Some(u32::from_str_radix(ip.get(at..at + 8)?, 16).ok()?.to_ne_bytes());

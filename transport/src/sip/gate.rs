@@ -1,23 +1,23 @@
-//! The last question before the system call: may this node say this now?
+//! The fencing check just before the system call: may this node send this message now?
 //!
-//! Architecture invariant: no byte of a SIP message reaches a socket without [`Gate::may_send`] having been asked for
-//! it, after it left every queue. A lease that ends while a message waits is therefore seen.
+//! Architecture invariant: no byte of a SIP message reaches a socket unless [`Gate::may_send`] was called for it after
+//! it left every queue. A lease that expires while a message is queued is therefore detected.
 
 use std::fmt;
 
 use super::Path;
 
-/// Who is asked before each write.
+/// The fencing check that precedes each write.
 pub trait Gate: Send + Sync + fmt::Debug {
-    /// Whether `message` may be written to `path` now. Called for every message, so it must be quick and must not wait.
+    /// Whether `message` may be written to `path` now. Called for every message, so it must be fast and must not block.
     fn may_send(&self, path: &Path, message: &[u8]) -> bool;
 
-    /// The epoch under which this node may speak now, `None` while it may not. When it ends or another begins, what the kernel
-    /// still holds for streams was said under one that is over: such connections are reset.
+    /// The lease epoch under which this node may send, or `None` while it is fenced. When the epoch ends or changes,
+    /// connections with unacknowledged data are reset.
     fn epoch(&self) -> Option<u64>;
 }
 
-/// Always yes.
+/// A gate that allows everything.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct OpenGate;
 

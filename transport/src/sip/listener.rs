@@ -1,4 +1,4 @@
-//! How sockets come to their addresses, and who takes TCP connections.
+//! Binds sockets and accepts TCP connections.
 
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
@@ -12,17 +12,17 @@ use super::connections::Connections;
 use super::restart::restarting;
 use super::tls::Certificate;
 
-/// How long to rest when the kernel has no file descriptor left for another connection.
+/// The delay after a failed accept, for example when file descriptors have run out.
 const REST: Duration = Duration::from_millis(100);
-/// Connections that wait to be accepted.
+/// The listen backlog.
 const BACKLOG: u32 = 1_024;
 
-/// Whether an address has to be on an interface for a socket to be bound to it.
+/// Whether an address must be assigned to an interface before a socket binds to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Presence {
-    /// One that is not there is a mistake.
+    /// Binding fails if the address is not assigned.
     Now,
-    /// It may come later: what arrives at it then finds a socket.
+    /// The address may be assigned later (IP_FREEBIND).
     Maybe,
 }
 
@@ -47,14 +47,14 @@ pub(super) fn datagrams(at: SocketAddr, presence: Presence) -> io::Result<UdpSoc
 
 pub(super) fn connections(at: SocketAddr, presence: Presence) -> io::Result<TcpListener> {
     let socket = if at.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // Connections of a former process may still be ending.
+    // Connections of a previous process may still be in TIME_WAIT.
     socket.set_reuseaddr(true)?;
     presence.told(&socket, at)?;
     socket.bind(at)?;
     socket.listen(BACKLOG)
 }
 
-/// Accepts until it is aborted, with TLS where there is a certificate. A connection over a limit is closed at once.
+/// Accepts connections until aborted, with TLS if there is a certificate. A connection over a limit is closed at once.
 pub(super) async fn accept(listener: TcpListener, connections: Connections, with: Option<Certificate>) {
     restarting(connections.counters(), || accept_each(&listener, &connections, with.as_ref())).await;
 }
@@ -64,7 +64,7 @@ async fn accept_each(listener: &TcpListener, connections: &Connections, with: Op
         match listener.accept().await {
             Ok((stream, remote)) => connections.accept(stream, remote, with),
             Err(error) => {
-                tracing::debug!(%error, "a connection was not accepted");
+                tracing::debug!(%error, "accepting a connection failed");
                 tokio::time::sleep(REST).await;
             }
         }

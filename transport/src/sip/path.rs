@@ -1,20 +1,20 @@
-//! A path: between which two addresses a message travels.
+//! The transport and address pair over which a message travels.
 
 use std::fmt;
 use std::net::SocketAddr;
 
 use tandem_sip::Transport;
 
-/// From where to where, as seen from this node.
+/// A flow between a local and a remote address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Path {
-    /// How.
+    /// The transport protocol.
     pub transport: Transport,
-    /// Our address.
+    /// The local address.
     pub local: SocketAddr,
-    /// The other's address.
+    /// The remote address.
     pub remote: SocketAddr,
-    /// Which connection, never used twice in a process; 0 for datagrams.
+    /// The connection ID, unique within a process; 0 for UDP.
     pub connection: u64,
 }
 

@@ -1,4 +1,4 @@
-//! The tasks that read the SIP sockets go on after a panic. Only the datagram or connection that caused it is lost.
+//! Restarts the tasks that read the SIP sockets after a panic. Only the datagram or connection that caused it is lost.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What carries a connection's messages: TCP, TLS, and a WebSocket over either.
+//! The stream types under a connection: TCP, TLS, and WebSocket over either.
 
 use std::future::Future;
 use std::io;
@@ -10,15 +10,15 @@ use tokio::net::TcpStream;
 use tokio_rustls::client;
 use tokio_rustls::server::TlsStream;
 
-/// Octets taken by one read.
+/// Size of the read buffer.
 const READ_OCTETS: usize = 16_384;
 
 /// A stream of octets over TCP.
 pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send + 'static {
-    /// Nobody else can read it.
+    /// Whether the stream is encrypted.
     fn is_secure(&self) -> bool;
 
-    /// The connection below it.
+    /// The underlying TCP connection.
     fn tcp(&self) -> &TcpStream;
 }
 
@@ -52,32 +52,32 @@ impl Stream for TlsStream<TcpStream> {
     }
 }
 
-/// What has come.
+/// The result of a read.
 #[derive(Debug)]
 pub(super) enum Arrived<'a> {
-    /// Some of a stream, to be cut into messages.
+    /// Stream data that still needs framing.
     Octets(&'a [u8]),
-    /// A whole one.
+    /// A complete frame.
     Frame(Frame),
 }
 
-/// Both ways of a connection, which are used at the same time.
+/// A full-duplex connection.
 pub(super) trait Carrier: Send {
-    /// The connection below it.
+    /// The underlying TCP connection.
     fn tcp(&self) -> &TcpStream;
-    /// The way in and the way out.
+    /// Splits the connection into its read and write halves.
     fn halves(&mut self) -> (impl Reader, impl Writer);
-    /// Says that this is the end.
+    /// Shuts the connection down gracefully.
     fn shutdown(&mut self) -> impl Future<Output = io::Result<()>> + Send;
 }
 
 pub(super) trait Reader: Send {
-    /// What comes next; nothing when the far end has closed it. Can be given up at any time.
+    /// Reads the next data, or `None` if the peer has closed the connection. Cancel-safe.
     fn read(&mut self) -> impl Future<Output = io::Result<Option<Arrived<'_>>>> + Send;
 }
 
 pub(super) trait Writer: Send {
-    /// Writes some of a message; when there is nothing, sees that what was written leaves. Can be given up at any time.
+    /// Writes part of a message, or flushes if `octets` is empty. Cancel-safe.
     fn write(&mut self, octets: &Bytes) -> impl Future<Output = io::Result<usize>> + Send;
 }
 

@@ -1,11 +1,11 @@
-//! Keep-alives of phones that hold flows over UDP: a STUN Binding request on the SIP socket, answered with the address that
-//! it came from (RFC 5626 section 8, RFC 5389 sections 6 and 15.2). No other STUN is spoken here.
+//! STUN keep-alives for UDP flows: a Binding request on the SIP socket is answered with its source address (RFC 5626
+//! section 8, RFC 5389 sections 6 and 15.2). No other STUN is supported here.
 
 use std::net::{IpAddr, SocketAddr};
 
 use bytes::Bytes;
 
-/// Type and length.
+/// The message type of a Binding request.
 const REQUEST: [u8; 2] = [0, 1];
 const COOKIE: [u8; 4] = [0x21, 0x12, 0xa4, 0x42];
 const HEADER_OCTETS: usize = 20;
@@ -13,12 +13,12 @@ const HEADER_OCTETS: usize = 20;
 const ANSWER_OCTETS_MAX: usize = HEADER_OCTETS + 4 + 4 + 16;
 const COOKIE_AND_ID: std::ops::Range<usize> = 4..HEADER_OCTETS;
 
-/// Octets that are no SIP message: those begin with a letter.
+/// Whether a datagram starts like a Binding request. SIP messages start with a letter, so they never match.
 pub(super) fn is_one(datagram: &[u8]) -> bool {
     datagram.starts_with(&REQUEST) && datagram.get(4..8) == Some(COOKIE.as_slice())
 }
 
-/// The answer to a Binding request; `None` for what only begins like one.
+/// Builds the response to a Binding request, or returns `None` if the request is malformed.
 pub(super) fn answer(request: &[u8], remote: SocketAddr) -> Option<Bytes> {
     let length = u16::from_be_bytes([*request.get(2)?, *request.get(3)?]);
     if !is_one(request) || request.len() != HEADER_OCTETS + usize::from(length) {

@@ -1,4 +1,5 @@
-//! TLS: the certificate by which phones know a node, which may change while connections are up, and those by which a node knows carriers.
+//! SIP over TLS: the node's server certificate, which can be replaced at run time, and verification of carriers'
+//! certificates.
 
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -9,10 +10,10 @@ use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
-/// How a node answers who wants TLS: each new connection takes what is there then.
+/// The replaceable TLS server configuration. Each new connection uses the current value.
 pub type Certificate = Arc<ArcSwapOption<ServerConfig>>;
 
-/// Answers who connects.
+/// Performs the server side of a TLS handshake.
 pub(super) async fn accept(
     stream: TcpStream,
     with: &Certificate,
@@ -21,7 +22,7 @@ pub(super) async fn accept(
     TlsAcceptor::from(config).accept(stream).await
 }
 
-/// Greets somebody who has to prove this name, by a certificate of whom the machine trusts.
+/// Performs the client side of a TLS handshake, and verifies `name` against the system's CA certificates.
 pub(super) async fn connect(
     stream: TcpStream,
     name: ServerName<'static>,
@@ -34,15 +35,15 @@ pub(super) async fn connect(
     TlsConnector::from(config).connect(name, stream).await
 }
 
-/// Whom the machine trusts: what stands in /etc/ssl/certs, or where SSL_CERT_FILE says.
+/// A client configuration that trusts the CA certificates in /etc/ssl/certs or SSL_CERT_FILE.
 fn trusting_the_machine() -> ClientConfig {
     let mut roots = RootCertStore::empty();
     let found = rustls_native_certs::load_native_certs();
     for error in &found.errors {
-        tracing::warn!(%error, "certificates of the machine can't be read");
+        tracing::warn!(%error, "cannot read the system's CA certificates");
     }
     let (added, _) = roots.add_parsable_certificates(found.certs);
-    tracing::info!(added, "certificates of the machine are read: carriers prove their names by them");
+    tracing::info!(added, "loaded the system's CA certificates to verify carriers");
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     builder.expect("ring has TLS 1.2 and 1.3").with_root_certificates(roots).with_no_client_auth()

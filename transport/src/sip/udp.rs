@@ -1,4 +1,4 @@
-//! The UDP sockets: one reader task each, which empties the socket at every wake-up.
+//! The UDP sockets. Each has a reader task that drains it at every wake-up.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -19,14 +19,14 @@ use super::{Gate, Incoming, Limits, Path, SendError, Transport};
 
 /// Largest payload of a UDP datagram.
 const DATAGRAM_MAX: usize = 65_507;
-/// Datagrams taken before other tasks get their turn.
+/// Datagrams read before yielding to other tasks.
 const BURST: usize = 64;
-/// How long a reader rests after an error of its socket, so that a lasting one does not spin.
+/// The delay after a socket error, so that a persistent error does not cause a busy loop.
 const REST: Duration = Duration::from_millis(20);
 
 #[derive(Debug)]
 pub(super) struct UdpSockets {
-    /// Swapped as a whole: who sends takes no lock.
+    /// Replaced as a whole, so that sending takes no lock.
     sockets: ArcSwap<Vec<Bound>>,
     gate: Arc<dyn Gate>,
     consumer: Sender<Incoming>,
@@ -50,9 +50,9 @@ struct Reader {
     octets_max: usize,
 }
 
-/// How a look at a socket ended.
+/// The result of draining a socket.
 enum Drained {
-    /// It has nothing more.
+    /// The socket is empty.
     Empty,
     /// After [`BURST`] datagrams; there may be more.
     Burst,
@@ -68,13 +68,13 @@ impl UdpSockets {
         Self { sockets: ArcSwap::default(), gate, consumer, counters, limits }
     }
 
-    /// Listens at one more address; gives it with its port.
+    /// Binds another socket and returns its address, including the assigned port.
     pub(super) fn open(&self, at: SocketAddr, presence: Presence) -> io::Result<SocketAddr> {
         let socket = listener::datagrams(at, presence)?;
         let wanted = self.limits.receive_buffer_octets;
-        // The kernel caps it at net.core.rmem_max; less than asked is no reason not to start.
+        // The kernel caps the size at net.core.rmem_max. A smaller buffer does not prevent startup.
         if let Err(error) = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, wanted) {
-            tracing::warn!(%at, %error, "the receive buffer stays as it is");
+            tracing::warn!(%at, %error, "cannot set the UDP receive buffer size");
         }
         let (local, socket) = (socket.local_addr()?, Arc::new(UdpSocket::from_std(socket)?));
         let reader = Reader {
@@ -91,7 +91,7 @@ impl UdpSockets {
         Ok(local)
     }
 
-    /// Listens no longer where this says so.
+    /// Closes the sockets whose address matches.
     pub(super) fn close(&self, is_over: impl Fn(IpAddr) -> bool) {
         let is_over = |bound: &&Bound| is_over(bound.local.ip());
         self.sockets.load().iter().filter(is_over).for_each(|bound| bound.reader.abort());
@@ -99,7 +99,7 @@ impl UdpSockets {
             .rcu(|sockets| sockets.iter().filter(|bound| !is_over(bound)).cloned().collect::<Vec<Bound>>());
     }
 
-    /// Takes nothing more. What is sent still leaves.
+    /// Stops reading. Sending still works.
     pub(super) fn stop(&self) {
         self.sockets.load().iter().for_each(|bound| bound.reader.abort());
     }
@@ -159,7 +159,7 @@ impl Reader {
     }
 
     fn take(&self, datagram: &[u8], remote: SocketAddr) {
-        // Phones keep their translator's binding open with a few empty octets; they want no answer.
+        // Phones keep their NAT binding open with a few blank octets, which need no response.
         if datagram.len() <= 4 && datagram.iter().all(|octet| matches!(octet, b'\r' | b'\n' | b' ' | 0)) {
             return self.counters.keepalives.add();
         }
@@ -177,12 +177,12 @@ impl Reader {
         }
     }
 
-    /// A phone asks whether its flow is still one. The gate judges the answer like all that is sent.
+    /// Answers a STUN keep-alive. The response is subject to the gate, like all other output.
     fn keep_alive(&self, path: &Path, datagram: &[u8]) {
         match stun::answer(datagram, path.remote) {
             Some(answer) if self.gate.may_send(path, &answer) => {
                 self.counters.keepalives.add();
-                // One that is lost is asked for again.
+                // The phone retransmits if the response is lost.
                 let _ = self.socket.try_send_to(&answer, path.remote);
             }
             Some(_) => self.counters.fenced.add(),

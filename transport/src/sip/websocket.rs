@@ -1,4 +1,4 @@
-//! SIP over a WebSocket (RFC 7118): each of its messages is one of SIP, whatever length that says.
+//! SIP over WebSocket (RFC 7118). Each WebSocket message is one SIP message, regardless of its Content-Length.
 
 use std::io;
 
@@ -13,10 +13,10 @@ use tokio_tungstenite::tungstenite::{Error, Message, Utf8Bytes};
 
 use super::stream::{Arrived, Carrier, Reader, Stream, Writer};
 
-/// Octets that are kept for what comes and goes on each.
+/// Size of each connection's read buffer.
 const BUFFER_OCTETS: usize = 8_192;
 
-/// The node's side of one whose handshake is done; `read` came right behind that.
+/// Wraps the server side of a stream after the HTTP upgrade. `read` holds the octets already read past the handshake.
 pub(super) async fn over<S: Stream>(
     stream: S,
     read: Vec<u8>,
@@ -50,7 +50,7 @@ impl<S: Stream> Reader for SplitStream<&mut WebSocketStream<S>> {
         let frame = match self.next().await.transpose().map_err(failure)? {
             Some(Message::Text(text)) => whole(text.into()),
             Some(Message::Binary(bytes)) => whole(bytes),
-            // It is there; what has to be answered, the WebSocket answers.
+            // Control frames count as activity. The WebSocket library answers pings itself.
             Some(Message::Ping(_) | Message::Pong(_) | Message::Frame(_)) => Frame::Pong,
             Some(Message::Close(_)) | None => return Ok(None),
         };
@@ -69,7 +69,7 @@ impl<S: Stream> Writer for SplitSink<&mut WebSocketStream<S>, Message> {
     }
 }
 
-/// Line ends alone ask whether somebody is there (RFC 5626 section 4.4.1).
+/// A message of only CR and LF is a keep-alive ping (RFC 5626 section 4.4.1).
 fn whole(bytes: Bytes) -> Frame {
     match bytes.iter().all(|octet| matches!(octet, b'\r' | b'\n')) {
         true => Frame::Ping,

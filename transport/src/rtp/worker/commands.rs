@@ -1,4 +1,4 @@
-//! Orders to a worker: how they are given, and how they are carried out.
+//! Commands to a media worker: sending and executing them.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use crate::rtp::lock;
 use crate::rtp::ports::EndSockets;
 use crate::rtp::session::{SessionCounters, SessionId, Shared};
 
-/// Orders waiting for a worker above which no plan is taken. Others are bounded by the number of sessions.
+/// Plans are rejected while this many commands are queued. Other commands are bounded by the number of sessions.
 const PENDING_MAX: usize = 16_384;
 
-/// An order.
+/// A command to a worker.
 pub(in crate::rtp) enum Control {
     Open {
         session: Arc<Shared>,
@@ -51,9 +51,9 @@ pub(in crate::rtp) enum Control {
         session: SessionId,
         reply: oneshot::Sender<SessionCounters>,
     },
-    /// Those who work beside it, by their numbers.
+    /// The handles of all workers, indexed by worker number.
     Meet(Vec<WorkerHandle>),
-    /// What was said in a room at another worker.
+    /// A conference's summed audio from another worker.
     Said {
         room: RoomId,
         worker: usize,
@@ -62,7 +62,7 @@ pub(in crate::rtp) enum Control {
     Stop,
 }
 
-/// Where a worker takes orders.
+/// The sending side of a worker's command queue.
 #[derive(Debug, Clone)]
 pub(in crate::rtp) struct WorkerHandle {
     sender: Sender<Control>,
@@ -83,12 +83,12 @@ impl WorkerHandle {
         self.pending.load(Ordering::Relaxed) < PENDING_MAX
     }
 
-    /// Gives an order. A new session relays nothing before its first plan, and that wakes the worker.
+    /// Queues a command. `Open` does not wake the worker: a new session is idle until its first plan, which does.
     pub(in crate::rtp) fn tell(&self, control: Control) {
         let can_wait = matches!(control, Control::Open { .. });
         self.pending.fetch_add(1, Ordering::Relaxed);
         if self.sender.send(control).is_ok() && !can_wait {
-            // A full eventfd is one that will wake the worker anyway.
+            // If the eventfd is full, the worker will wake up anyway.
             let _ = rustix::io::write(&self.wake, &1u64.to_ne_bytes());
         }
     }
@@ -146,7 +146,7 @@ impl Worker {
         let slot = self.by_id.get(&session).copied();
         let live = slot.and_then(|slot| Some((slot, self.slots.get_mut(slot)?.as_mut()?)));
         let Some((slot, live)) = live else {
-            // Closed meanwhile.
+            // The session was closed in the meantime.
             return lock(&self.around.ports).give_back(now_us, sockets.port());
         };
         let Some(EndId(end)) = live.relay.add_end(seed) else {
@@ -155,7 +155,7 @@ impl Worker {
         for (socket, rtcp) in [(&sockets.rtp, false), (&sockets.rtcp, true)] {
             let token = EventData::new_u64(Socket { slot, end, rtcp }.token());
             if let Err(error) = epoll::add(&self.epoll, socket, token, EventFlags::IN) {
-                tracing::error!(session = session.0, %error, "a media socket is not watched");
+                tracing::error!(session = session.0, %error, "cannot add a media socket to epoll");
             }
         }
         live.ends.push(sockets);
@@ -173,7 +173,7 @@ impl Worker {
         self.speaking.extend(live.relay.needs_clock().then_some(slot));
     }
 
-    /// A flight of a handshake.
+    /// Sends a DTLS handshake datagram.
     fn send(&mut self, session: SessionId, end: EndId, packet: &[u8], to: SocketAddr) {
         let slot = self.by_id.get(&session).copied();
         let Some(live) = slot.and_then(|slot| self.slots.get(slot)?.as_ref()) else { return };
@@ -183,7 +183,7 @@ impl Worker {
     fn count(&mut self, session: SessionId, reply: oneshot::Sender<SessionCounters>) {
         let now_us = self.around.clock.monotonic_us();
         if let Some(live) = self.live(session) {
-            // Nobody waits any more: no matter.
+            // The requester may be gone, which is harmless.
             let _ = reply.send(live.counters(now_us));
         }
     }
@@ -199,12 +199,12 @@ impl Worker {
         });
         self.remove(slot);
         if let Some(counters) = counters {
-            // Nobody waits for them: they were published.
+            // The requester may be gone; the counters have also been published.
             let _ = reply.send(counters);
         }
     }
 
-    /// Forgets a session; its sockets are closed, which takes them out of `epoll`, and its ports go to rest.
+    /// Removes a session. Closing its sockets removes them from `epoll`, and its ports start their cool-down.
     pub(super) fn remove(&mut self, slot: usize) {
         let Some(live) = self.slots.get_mut(slot).and_then(Option::take) else { return };
         self.by_id.remove(&live.shared.id);

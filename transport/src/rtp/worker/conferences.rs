@@ -1,5 +1,5 @@
-//! Rooms, whose members may be at several workers: each adds up what its own say, and tells the others the sum, a message for each room
-//! and 20 ms in which somebody speaks.
+//! Mixes conferences whose participants may be on several workers. Each worker sums its own participants' audio and
+//! sends the sum to the others: one message per conference and 20 ms frame with audio.
 
 use tandem_media::conference::{Rooms, Said};
 use tandem_media::plan::RoomId;
@@ -7,15 +7,15 @@ use tandem_media::processor::FRAME_US;
 
 use super::{Control, Live, Worker, WorkerHandle, live};
 
-/// Frames that are made up for at once, when the clock was late. What is later than that is left out.
+/// Maximum number of frames mixed at once to catch up. Older ones are skipped.
 const LATE_MAX: u64 = 5;
 
-/// The rooms of a worker.
+/// The conference state of one worker.
 pub(super) struct Mixing {
     worker: usize,
     others: Vec<WorkerHandle>,
     rooms: Rooms,
-    /// Until then all was mixed; `None`: there is no room.
+    /// The time up to which audio has been mixed; `None` if there are no conferences.
     mixed_us: Option<u64>,
 }
 
@@ -33,7 +33,8 @@ impl Mixing {
         self.rooms.hear_of(room, worker, said);
     }
 
-    /// How many frames are due. Rounds are never quite on time, so each is due half a frame before its own.
+    /// The number of frames due. Rounds are never exactly on time, so each frame falls due half a frame before its
+    /// round.
     fn due(&mut self, now_us: u64) -> u64 {
         let mixed_us = self.mixed_us.get_or_insert(now_us.saturating_sub(FRAME_US + FRAME_US / 2));
         let due = now_us.saturating_sub(*mixed_us) / FRAME_US;
@@ -43,7 +44,7 @@ impl Mixing {
 }
 
 impl Worker {
-    /// Everybody who is in a room says what he has for the next 20 ms, and then hears the others.
+    /// Collects 20 ms from every participant, mixes it, and sends each participant the result.
     pub(super) fn mix_rooms(&mut self, now_us: u64) {
         for _ in 0..self.mixing.due(now_us) {
             for at in 0..self.speaking.len() {

@@ -1,4 +1,4 @@
-//! Finds out that a worker's process stood still (a stop signal, a frozen machine), and keeps old sound from going out.
+//! Detects that the process was frozen (SIGSTOP, a paused VM) and prevents stale media from being sent.
 
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
@@ -7,13 +7,13 @@ use std::sync::Arc;
 use crate::clock::Clock;
 use crate::rtp::io::PacketIo;
 
-/// A worker that is so late is no matter of a busy machine.
+/// A delay this long indicates a freeze rather than CPU load.
 const STALL_US: u64 = 500_000;
 
-/// A worker's way to the kernel, which sends nothing between a stall and the next [`Watched::look`].
+/// A [`PacketIo`] wrapper that sends nothing between a stall and the next [`StallDetector::check`].
 ///
-/// Each look is compared with the one before it, so no stall lies between two of them unseen. One datagram can still be
-/// old: when the process stops in the few instructions between the check and the system call.
+/// Each check is compared with the previous one, so no stall goes unnoticed. One stale datagram can still be sent if
+/// the process stops in the few instructions between the comparison and the system call.
 pub(super) struct Watched<I> {
     io: I,
     clock: Arc<dyn Clock>,
@@ -25,12 +25,12 @@ impl<I> Watched<I> {
         Watched { io, awake_us: clock.monotonic_us(), clock }
     }
 
-    /// The time of the last look.
+    /// The time of the last check.
     pub(super) fn awake_us(&self) -> u64 {
         self.awake_us
     }
 
-    /// Reads the clock. After a stall: how late the worker is, in microseconds. It meant to sleep until `asleep_until_us`.
+    /// Reads the clock. After a stall, returns the delay in microseconds. A sleep until `asleep_until_us` was intended.
     pub(super) fn look(&mut self, asleep_until_us: u64) -> Option<u64> {
         let due_us = self.awake_us.max(asleep_until_us);
         self.awake_us = self.clock.monotonic_us();

@@ -1,4 +1,4 @@
-//! A session as its worker has it: the relay machine and the sockets that it speaks through.
+//! The worker's side of a session: the relay and its sockets.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
@@ -21,27 +21,27 @@ pub(super) struct Live {
     pub(super) shared: Arc<Shared>,
     pub(super) relay: Relay,
     pub(super) ends: Vec<EndSockets>,
-    /// The present silence was reported.
+    /// The current media timeout has been reported.
     pub(super) silence_told: bool,
-    /// Of each end: for how many periods its present silence was reported.
+    /// For each end, the number of periods of its current silence that have been reported.
     pub(super) periods_told: Vec<u64>,
 }
 
-/// An end's silence is reported so many times before that of the whole session.
+/// An end's silence is reported this many times per media timeout.
 const PERIODS: u64 = 3;
 
-/// What the sessions of a worker work with.
+/// The I/O, buffers and counters that a worker's sessions share.
 pub(super) struct Hands<I> {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) io: I,
     pub(super) out: Vec<u8>,
-    /// What is encrypted goes out from here.
+    /// The output buffer for SRTP packets.
     pub(super) sealed: Vec<u8>,
     pub(super) tally: Tally,
     pub(super) handshakes: Handshakes,
 }
 
-/// One of a worker's sockets, packed into the token that `epoll` gives back.
+/// Identifies one of a worker's sockets. It is packed into an `epoll` token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Socket {
     pub(super) slot: usize,
@@ -50,7 +50,7 @@ pub(super) struct Socket {
 }
 
 impl Socket {
-    /// Slot in the upper bits, end in 15, RTCP in the lowest.
+    /// Bit 0 is the RTCP flag, bits 1 to 15 are the end, and the upper bits are the slot.
     pub(super) fn token(self) -> u64 {
         ((self.slot as u64) << 16) | (u64::from(self.end & 0x7fff) << 1) | u64::from(self.rtcp)
     }
@@ -71,7 +71,7 @@ impl Live {
         self.ends.iter().flat_map(|end| [&end.rtp, &end.rtcp])
     }
 
-    /// Passes on one datagram that came from `from` to one of the session's sockets.
+    /// Handles one datagram that arrived from `from` at one of the session's sockets.
     pub(super) fn relay<I: PacketIo>(
         &mut self,
         hands: &mut Hands<I>,
@@ -114,7 +114,8 @@ impl Live {
         }
     }
 
-    /// A browser's datagrams beside its media (RFC 7983): checks are answered at once, handshakes by those who have the time.
+    /// Handles STUN and DTLS on a WebRTC port (RFC 7983). ICE checks are answered here; DTLS goes to the handshake
+    /// thread.
     fn secure<I: PacketIo>(&mut self, hands: &mut Hands<I>, end: EndId, from: SocketAddr, datagram: &[u8]) {
         let now_us = hands.clock.monotonic_us();
         if ice::is_check(datagram) {
@@ -129,7 +130,7 @@ impl Live {
         }
     }
 
-    /// Sends what is no media from an end's port for RTP.
+    /// Sends a STUN or DTLS datagram from an end's RTP port, without SRTP.
     pub(super) fn send_plain<I: PacketIo>(
         &self,
         io: &mut I,
@@ -143,14 +144,14 @@ impl Live {
         }
     }
 
-    /// Sends what the session's nodes have to say by now.
+    /// Sends the generated packets that are due.
     pub(super) fn speak<I: PacketIo>(&mut self, hands: &mut Hands<I>, now_us: u64) {
         while let Some((forward, len)) = self.relay.speak(now_us, &mut hands.out) {
             self.send_spoken(hands, forward, len);
         }
     }
 
-    /// Sends what was written into the buffer for what goes out.
+    /// Sends the packet in the output buffer.
     pub(super) fn send_spoken<I: PacketIo>(&mut self, hands: &mut Hands<I>, forward: Forward, len: usize) {
         let Hands { io, out, tally, sealed, .. } = hands;
         if let Some(packet) = out.get(..len) {
@@ -169,7 +170,7 @@ impl Live {
         );
     }
 
-    /// Sends from an end's port for RTP, or for RTCP; sealed, where its far party wants that.
+    /// Sends from an end's RTP or RTCP port, encrypted if the end uses SRTP.
     fn send<I: PacketIo>(
         &mut self,
         io: &mut I,
@@ -198,7 +199,7 @@ impl Live {
         }
     }
 
-    /// The event, when a silence has lasted long enough and was not told.
+    /// Returns the media timeout event if it is due and has not been reported.
     pub(super) fn silence(&mut self, now_us: u64, limit_us: u64) -> Option<Event> {
         let since_us = self.relay.silent_since_us().map_or(0, |since| now_us.saturating_sub(since));
         if since_us < limit_us || self.relay.silent_since_us().is_none() {
@@ -208,7 +209,7 @@ impl Live {
         (!self.silence_told).then_some(Event::Silent { session: self.shared.id, since_ms: since_us / 1000 })
     }
 
-    /// The event of an end that has been silent for one more period.
+    /// Returns the event for an end that has been silent for another period.
     pub(super) fn end_silence(&mut self, now_us: u64, limit_us: u64) -> Option<Event> {
         self.periods_told.resize(self.ends.len(), 0);
         let (relay, session) = (&self.relay, self.shared.id);

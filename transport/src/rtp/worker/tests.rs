@@ -1,4 +1,5 @@
-//! A worker whose process is frozen at a chosen moment. Sockets and thread are real; the clock plays the freeze.
+//! Tests a worker whose process freezes at a chosen moment. Sockets and thread are real; the clock simulates the
+//! freeze.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex};
@@ -12,17 +13,17 @@ use crate::rtp::{Engine, RtpConfig, lock};
 
 const HOST: [u8; 4] = [127, 0, 7, 200];
 const FREEZE_US: u64 = 4_000_000;
-/// The sound that is sent before, during and after a freeze.
+/// The payload octets sent before, during and after a freeze.
 const BEFORE: u8 = 1;
 const DURING: u8 = 2;
 const AFTER: u8 = 3;
 
-/// A phone that talks, and the time. Each reading of the clock takes 5 ms, so rounds of housekeeping fall due too.
+/// A sending phone and the clock. Each clock read advances time by 5 ms, so housekeeping rounds also fall due.
 struct Scene {
     time: ManualClock,
     phone: UdpSocket,
     sequence: Mutex<u16>,
-    /// The freeze comes after so many more readings of the clock. Meanwhile the phone talks to this address.
+    /// The number of clock reads until the freeze, and the address that the phone sends to during it.
     freeze: Mutex<Option<(u32, SocketAddr)>>,
 }
 
@@ -60,7 +61,7 @@ fn phone() -> UdpSocket {
     socket
 }
 
-/// The sound in the next packet, if one comes.
+/// The payload octet of the next packet, if one arrives.
 fn hear(phone: &UdpSocket) -> Option<u8> {
     let mut packet = [0; 2_048];
     phone.recv(&mut packet).ok().map(|len| packet[len - 1])
@@ -80,7 +81,7 @@ async fn sound_that_waited_during_a_freeze_is_dropped_wherever_the_worker_stood(
     session.counters().await.unwrap();
     let to = session.local_rtp(EndId(0)).unwrap();
 
-    // A turn that relays a packet reads the clock five times, so this tries each place in several turns.
+    // Relaying a packet reads the clock five times, so this tries each point in several loop iterations.
     for readings in 0..20 {
         *lock(&scene.freeze) = Some((readings, to));
         let is_over = (0..1_000).any(|_| {
