@@ -1,4 +1,4 @@
-//! The command line.
+//! The command line. Doc comments on the clap types are the help text and the generated CLI reference.
 
 mod billing;
 mod cluster;
@@ -17,11 +17,11 @@ pub(crate) use billing::{
 pub(crate) use cluster::{ClusterCommand, NodeCommand};
 pub(crate) use devices::{DevicesCommand, Usual};
 
-/// A multi-tenant telephone switch: one binary, started on three nodes.
+/// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]
 #[command(name = "tandem", version, max_term_width = 120, arg_required_else_help = true)]
 #[command(
-    after_help = "Example:\n  tandem demo                  three nodes on this machine, ready to be called"
+    after_help = "Example:\n  tandem demo    # starts a three-node cluster on this machine"
 )]
 pub(crate) struct Cli {
     #[command(subcommand)]
@@ -30,213 +30,216 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Three real nodes on this machine, with two tenants and ten extensions each
+    /// Run a three-node cluster on this machine, with two tenants of ten extensions each
     Demo(DemoArgs),
-    /// This machine's node
+    /// Run or drain a node, or move its data
     #[command(subcommand, after_help = "Example:\n  tandem node run --config /etc/tandem/tandem.toml")]
     Node(NodeCommand),
-    /// Members of the cluster, its state, new members
+    /// Create a cluster, manage its members and show its status
     #[command(subcommand, after_help = "Example:\n  tandem cluster status --watch")]
     Cluster(ClusterCommand),
-    /// Add and change in the replicated configuration what a file says; prints what changes
+    /// Create and update configuration from a file, and print the changes
     #[command(after_help = "Example:\n  tandem apply -f acme.yaml --dry-run")]
     Apply {
-        /// The file, YAML or JSON; `-` reads standard input
+        /// The apply file, in YAML or JSON; `-` reads standard input
         #[arg(short, long, value_name = "FILE")]
         file: PathBuf,
-        /// Only say what would change
+        /// Print the changes without making them
         #[arg(long)]
         dry_run: bool,
-        /// Remove what the file's lists leave out, and say first what that is; refused while some of it has calls
+        /// Also delete the entries that are missing from each list in the file. Prints them first, without asking for
+        /// confirmation. Refused if one of them has active calls
         #[arg(long)]
         prune: bool,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Print the replicated configuration as a file for `apply`, with digests for passwords
+    /// Print the configuration as a file for `apply`, with passwords as digests
     #[command(after_help = "Example:\n  tandem export > backup.yaml")]
     Export {
-        /// Also secrets that can be used as they stand, such as those of devices
+        /// Include clear-text secrets, such as trunk passwords and device secrets
         #[arg(long)]
         with_secrets: bool,
         #[command(flatten)]
         remote: Remote,
     },
-    /// The configuration: tenants and what belongs to one, trunks, tokens
+    /// List configuration resources, such as tenants, extensions or trunks
     #[command(after_help = "Examples:\n  tandem list tenants\n  tandem list extensions --tenant acme")]
     List {
-        /// Of which noun
+        /// The resource type
         #[arg(value_parser = PossibleValuesParser::new(LISTS.iter().map(|(list, ..)| *list)))]
         list: String,
-        /// Whose; tenants, trunks and tokens are listed without it
+        /// The tenant that owns the resources. Omit it for the provider's resources, such as tenants, trunks and tokens
         #[arg(long)]
         tenant: Option<String>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Calls that are up
+    /// List active calls
     #[command(after_help = "Example:\n  tandem calls --tenant acme")]
     Calls {
-        /// Of this tenant only
+        /// Show only this tenant's calls
         #[arg(long)]
         tenant: Option<String>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// One call
+    /// Show or hang up an active call
     #[command(subcommand, after_help = "Example:\n  tandem call hangup 0123456789abcdef0123456789abcdef")]
     Call(CallCommand),
-    /// Registered phones
+    /// List registered phones
     #[command(after_help = "Example:\n  tandem registrations --tenant acme -o json")]
     Registrations {
-        /// Of this tenant only
+        /// Show only this tenant's registrations
         #[arg(long)]
         tenant: Option<String>,
-        /// Those that may not register, and why
+        /// List the failed registrations of the last 24 hours instead, each with a remedy
         #[arg(long)]
         refused: bool,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Carriers by which calls go out and come in
+    /// List SIP trunks
     #[command(after_help = "Example:\n  tandem trunks")]
     Trunks {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Hosts that tried too many passwords
+    /// List or lift bans of IP addresses with too many failed logins
     #[command(subcommand, after_help = "Example:\n  tandem bans list")]
     Bans(BansCommand),
-    /// What a tenant has, and what is set aside for its calls
+    /// Show a tenant's balance and the amount reserved for its active calls
     #[command(after_help = "Example:\n  tandem balance acme")]
     Balance {
-        /// Whose; all who pay for calls, when left out
+        /// The tenant. If omitted, lists all tenants that have an account
         tenant: Option<String>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Change a tenant's balance, and see what changed it
+    /// Change a tenant's balance, re-rate its calls or show its ledger
     #[command(
         subcommand,
         after_help = "Example:\n  tandem account top-up acme 25.00 --reason 'transfer 4711'"
     )]
     Account(AccountCommand),
-    /// Extensions that call nobody outside, because they did what a stolen password does
+    /// List or unblock extensions that fraud detection has barred from outbound calls
     #[command(subcommand, after_help = "Example:\n  tandem blocks list")]
     Blocks(BlocksCommand),
-    /// Price lists of carriers and of your own
+    /// Import rate decks and manage their versions
     #[command(
         subcommand,
         after_help = "Example:\n  tandem rates import january.csv --deck carrier-a --dry-run"
     )]
     Rates(RatesCommand),
-    /// Invoices of months that are over
+    /// List invoices
     #[command(after_help = "Example:\n  tandem invoices --tenant acme")]
     Invoices {
-        /// Of this tenant only
+        /// Show only this tenant's invoices
         #[arg(long)]
         tenant: Option<String>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// One invoice
+    /// Show or download an invoice
     #[command(subcommand, after_help = "Example:\n  tandem invoice show 17 --pdf invoice.pdf")]
     Invoice(InvoiceCommand),
-    /// Why? What would become of a call, step by step, without placing it
+    /// Show how a call would be routed and rated, without placing it
     #[command(
         subcommand,
         after_help = "Example:\n  tandem explain call --tenant acme --from 101 --to 02079460123"
     )]
     Explain(ExplainCommand),
-    /// Call detail records, newest first
+    /// List call detail records (CDRs), newest first
     #[command(after_help = "Example:\n  tandem cdrs --tenant acme --since 24h --layout csv > yesterday.csv")]
     Cdrs(CdrsArgs),
-    /// What phones and nodes said to each other
+    /// Trace SIP messages
     #[command(subcommand, after_help = "Example:\n  tandem sip trace --number 101")]
     Sip(SipCommand),
-    /// What to do at 3 a.m.: a runbook of this release, or their names
+    /// Print one of this release's runbooks, or list them
     #[command(after_help = "Example:\n  tandem runbook node-lost")]
     Runbook {
-        /// Such as node-lost
+        /// The runbook, such as node-lost. If omitted, lists all runbooks
         name: Option<String>,
     },
-    /// Print what a shell needs to complete this program's commands; the Debian package brings it along
+    /// Print a shell completion script (the Debian package installs these)
     #[command(after_help = "Example:\n  source <(tandem completion bash)")]
     Completion {
-        /// Which shell's
+        /// The shell to generate the script for
         shell: Shell,
     },
-    /// Clock, disk flush time, ports, DNS, quorum, versions: what is wrong on each node, and the next step
+    /// Check each node's clock, disk flush time, ports, DNS, quorum and version, and suggest fixes
     #[command(after_help = "Example:\n  tandem doctor --api http://127.0.0.1:8080")]
     Doctor {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Write the whole cluster's state and archive into a file, sealed by a passphrase (TANDEM_PASSPHRASE), while it runs
+    /// Back up a running cluster's state and archive to an encrypted file. The passphrase comes from TANDEM_PASSPHRASE
+    /// or standard input
     #[command(after_help = "Example:\n  TANDEM_PASSPHRASE=... tandem backup /mnt/backup/tandem-2026-11-25")]
     Backup {
-        /// The file; it must not be there yet
+        /// The file to write; it must not exist
         #[arg(value_name = "FILE")]
         file: PathBuf,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Make a new cluster's first node out of a backup, offline; prints the new cluster's id
+    /// Restore a backup, offline, as the first node of a new cluster, and print the new cluster's ID. The passphrase
+    /// comes from TANDEM_PASSPHRASE or standard input
     #[command(
         after_help = "Example:\n  TANDEM_PASSPHRASE=... tandem restore /mnt/backup/tandem-2026-11-25 --config /etc/tandem/tandem.toml"
     )]
     Restore {
-        /// What `tandem backup` wrote
+        /// A file that `tandem backup` wrote
         #[arg(value_name = "FILE")]
         file: PathBuf,
-        /// The node's config; its data directory must be empty
+        /// The node's configuration file; its data directory must be empty
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
-    /// Bring over the CDRs that a lost node's data directory has and the cluster has not
+    /// Import the CDRs that the cluster lacks from a lost node's data directory
     #[command(after_help = "Example, after `cluster force-quorum`:\n  tandem salvage /mnt/n1/var/lib/tandem")]
     Salvage {
-        /// The data directory of a node that is stopped and stays so, or a copy: it has to be writable
+        /// The data directory of a permanently stopped node, or a copy of it; it must be writable
         #[arg(value_name = "DIR")]
         data: PathBuf,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Lists of desk phones
+    /// Import desk phones for provisioning
     #[command(subcommand, after_help = "Example:\n  tandem devices import phones.csv --tenant acme")]
     Devices(DevicesCommand),
-    /// Prompts and other files of a tenant
+    /// Manage a tenant's prompts and other files
     #[command(subcommand, after_help = "Example:\n  tandem objects put --tenant acme our-menu menu.wav")]
     Objects(ObjectsCommand),
-    /// API tokens
+    /// Create, list and revoke API tokens
     #[command(subcommand, after_help = "Example:\n  tandem token create --tenant acme")]
     Token(TokenCommand),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CallCommand {
-    /// One call with its legs
+    /// Show a call and its legs
     #[command(after_help = "Example:\n  tandem call show 0123456789abcdef0123456789abcdef")]
     Show {
-        /// From `tandem calls`
+        /// The call ID, from `tandem calls`
         id: String,
         #[command(flatten)]
         remote: Remote,
     },
-    /// End a call, wherever its node is
+    /// Hang up a call on any node
     #[command(after_help = "Example:\n  tandem call hangup 0123456789abcdef0123456789abcdef")]
     Hangup {
-        /// From `tandem calls`
+        /// The call ID, from `tandem calls`
         id: String,
         #[command(flatten)]
         remote: Remote,
     },
 }
 
-/// What is seen of SIP.
+/// The subcommands of `tandem sip`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum SipCommand {
-    /// The last messages of a call, a number or a phone's address, from all nodes, as a ladder
+    /// Show the recent SIP messages of a call, number or IP address, from all nodes, as a ladder diagram
     #[command(
         after_help = "Examples:\n  tandem sip trace --number 101\n  tandem sip trace --ip 203.0.113.7 --pcap phone.pcap"
     )]
@@ -246,138 +249,139 @@ pub(crate) enum SipCommand {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = true, args = ["call", "number", "ip"])]
 pub(crate) struct TraceArgs {
-    /// From `tandem calls`
+    /// The call ID, from `tandem calls`
     #[arg(long)]
     pub(crate) call: Option<String>,
-    /// Who calls, is called or registers
+    /// The number of a caller, a callee or a registering extension
     #[arg(long)]
     pub(crate) number: Option<String>,
-    /// Where a phone is
+    /// The IP address of a phone or carrier
     #[arg(long)]
     pub(crate) ip: Option<String>,
-    /// Print whole messages below the ladder
+    /// Print the full messages below the diagram
     #[arg(long)]
     pub(crate) full: bool,
-    /// Write them into this file, for Wireshark
+    /// Write the messages to this pcap file for Wireshark, instead of printing them
     #[arg(long, value_name = "FILE")]
     pub(crate) pcap: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) remote: Remote,
 }
 
-/// What is done with files.
+/// The subcommands of `tandem objects`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ObjectsCommand {
-    /// Keep a file under a name, by which callflows find it: `prompt: NAME`. A sound is WAV with PCM, A-law or mu-law
+    /// Upload a file. Call flows refer to it as `prompt: NAME`. Audio must be WAV with PCM, A-law or mu-law
     #[command(after_help = "Example:\n  tandem objects put --tenant acme our-menu menu.wav")]
     Put {
-        /// Whose
+        /// The tenant that owns the file
         #[arg(long)]
         tenant: String,
-        /// Such as our-menu. One of a prompt that ships (welcome, goodbye, ...) takes that one's place
+        /// The name to store it under, such as our-menu. The name of a built-in prompt (welcome, goodbye, ...)
+        /// overrides that prompt
         name: String,
-        /// The file
+        /// The file to upload
         file: PathBuf,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Fetch a file
+    /// Download a file
     #[command(after_help = "Example:\n  tandem objects get --tenant acme our-menu copy.wav")]
     Get {
-        /// Whose
+        /// The tenant that owns the file
         #[arg(long)]
         tenant: String,
-        /// From `tandem objects list`
+        /// The file's name, from `tandem objects list`
         name: String,
-        /// Where to write it; standard output if left out
+        /// The path to write to. If omitted, writes to standard output
         file: Option<PathBuf>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// All of them
+    /// List a tenant's files
     #[command(after_help = "Example:\n  tandem objects list --tenant acme")]
     List {
-        /// Whose
+        /// The tenant that owns the files
         #[arg(long)]
         tenant: String,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Remove a file; refused while a callflow names it
+    /// Delete a file; refused while a call flow refers to it
     #[command(after_help = "Example:\n  tandem objects remove --tenant acme our-menu")]
     Remove {
-        /// Whose
+        /// The tenant that owns the file
         #[arg(long)]
         tenant: String,
-        /// From `tandem objects list`
+        /// The file's name, from `tandem objects list`
         name: String,
         #[command(flatten)]
         remote: Remote,
     },
 }
 
-/// What is done about banned hosts.
+/// The subcommands of `tandem bans`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BansCommand {
-    /// All of them, and until when
+    /// List banned addresses and when their bans expire
     #[command(after_help = "Example:\n  tandem bans list")]
     List {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Let a host ask again
+    /// Lift the ban of an address
     #[command(after_help = "Example:\n  tandem bans lift 203.0.113.7")]
     Lift {
-        /// From `tandem bans list`
+        /// The IP address, from `tandem bans list`
         address: String,
         #[command(flatten)]
         remote: Remote,
     },
 }
 
-/// What a token may do: nobody gets all rights by leaving something out.
+/// A token's permissions. One flag is required, so that omitting them all cannot create an operator token.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = true)]
 pub(crate) struct Rights {
-    /// Bound to this tenant
+    /// Restrict the token to this tenant. The default role is then `tenant_admin`
     #[arg(long)]
     pub(crate) tenant: Option<String>,
-    /// What it may do; without a tenant `operator`, which is everything
+    /// The token's role. `operator` has full access and takes no --tenant; the other roles require --tenant
     #[arg(long, value_parser = ["operator", "reseller", "tenant_admin", "supervisor"])]
     pub(crate) role: Option<String>,
-    /// A link to the console for this user: it works once, within a day
+    /// Create a console login link for this user. It works once, within 24 hours
     #[arg(long, value_name = "EMAIL", conflicts_with_all = ["tenant", "role"])]
     pub(crate) user: Option<String>,
-    /// An address from which this desk phone fetches its settings, once, within a day
+    /// Create a provisioning URL for this desk phone. It works once, within 24 hours
     #[arg(long, value_name = "MAC", conflicts_with_all = ["tenant", "role", "user"])]
     pub(crate) device: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
-    /// Make a token; it is printed once and never again
+    /// Create a token; its secret is printed only once
     #[command(
         after_help = "Example:\n  tandem token create --tenant acme --id acme-admin\n  tandem token create --role operator\n  tandem token create --user ann@acme.example\n  tandem token create --device 00:15:65:aa:bb:cc"
     )]
     Create {
         #[command(flatten)]
         rights: Rights,
-        /// Its public name; drawn if left out
+        /// The token's public ID. If omitted, a random one is generated
         #[arg(long)]
         id: Option<String>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// All tokens, without their secrets
+    /// List tokens, without their secrets
     #[command(after_help = "Example:\n  tandem token list")]
     List {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Remove a token: it is refused from now on
+    /// Revoke a token
     #[command(after_help = "Example:\n  tandem token revoke acme-admin")]
     Revoke {
-        /// Its public name
+        /// The token's public ID, from `tandem token list`
         id: String,
         #[command(flatten)]
         remote: Remote,
@@ -389,52 +393,54 @@ pub(crate) enum TokenCommand {
     after_help = "Examples:\n  tandem demo\n  tandem demo --dir /tmp/demo --file acme.yaml\n  tandem demo --public 192.0.2.10"
 )]
 pub(crate) struct DemoArgs {
-    /// Where configs, data, logs and credentials go; started again on it, the cluster comes back with its state
+    /// The directory for configuration files, data, logs and credentials. A demo that is restarted on it keeps its
+    /// state
     #[arg(long, value_name = "DIR", default_value = "./demo-data")]
     pub(crate) dir: PathBuf,
-    /// Apply this file instead of the two made-up tenants
+    /// Apply this file instead of creating the two example tenants
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
-    /// Without the colleague who calls whoever opens the link
+    /// Do not start the simulated colleague, who calls the browser that opens the console link
     #[arg(long)]
     pub(crate) no_people: bool,
-    /// The first three numbers of the nodes' addresses (SUBNET.1 to SUBNET.3): another one runs a second demo beside
+    /// The first three octets of the nodes' loopback addresses (A.B.C.1 to A.B.C.3). Change it to run a second demo
     #[arg(long, value_name = "A.B.C", default_value = "127.0.0", value_parser = loopback_subnet)]
     pub(crate) subnet: String,
-    /// An address of this machine by which phones and browsers on other machines reach the demo, by HTTPS; nobody else can be kept out but
-    /// by a firewall
+    /// Make the demo reachable from other machines at this local IPv4 address, with HTTPS for the console. Only a
+    /// firewall can restrict who connects
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) public: Option<std::net::Ipv4Addr>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct CdrsArgs {
-    /// Of this tenant only
+    /// Show only this tenant's CDRs
     #[arg(long)]
     pub(crate) tenant: Option<String>,
-    /// Begun at this time or later: RFC 3339, a date, or a span back from now such as 90m, 24h, 7d
+    /// Show calls that started at or after this time: an RFC 3339 time, a date (UTC), or a duration before now, such as
+    /// 90m, 24h or 7d
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
-    /// Begun before this time
+    /// Show calls that started before this time; same formats as --since
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Option<String>,
-    /// At most so many
+    /// The maximum number of CDRs
     #[arg(long, value_name = "N")]
     pub(crate) limit: Option<usize>,
-    /// A fixed layout instead of --output: classic is tab separated in the tenant's time zone
+    /// Use a fixed export layout instead of --output. `classic` is tab-separated, with times in the tenant's time zone
     #[arg(long, value_enum)]
     pub(crate) layout: Option<Layout>,
     #[command(flatten)]
     pub(crate) remote: Remote,
 }
 
-/// Where to ask and how to print. The token comes from TANDEM_TOKEN or ~/.config/tandem/token.
+/// The API address and the output format. The token comes from TANDEM_TOKEN or ~/.config/tandem/token.
 #[derive(Debug, Args)]
 pub(crate) struct Remote {
-    /// A node's HTTP API; several, separated by commas, are tried in turn
+    /// The URL of a node's HTTP API. Several comma-separated URLs are tried in order
     #[arg(long, value_name = "URL", env = "TANDEM_API", default_value = "http://127.0.0.1:8080")]
     pub(crate) api: String,
-    /// How to print it
+    /// The output format. The default is `table`, or `yaml` for `export`
     #[arg(short, long, value_enum)]
     pub(crate) output: Option<Format>,
 }
@@ -469,7 +475,7 @@ fn loopback_subnet(text: &str) -> Result<String, String> {
     let first = format!("{text}.1").parse::<std::net::Ipv4Addr>();
     match first {
         Ok(address) if address.is_loopback() => Ok(text.to_owned()),
-        Ok(_) | Err(_) => Err("give three numbers beginning with 127, such as 127.0.1".to_owned()),
+        Ok(_) | Err(_) => Err("give three octets that start with 127, such as 127.0.1".to_owned()),
     }
 }
 

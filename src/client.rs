@@ -1,4 +1,4 @@
-//! The HTTP API as a client sees it.
+//! The CLI's client for the HTTP API.
 
 use std::error::Error;
 use std::io::{self, Write};
@@ -17,22 +17,22 @@ use tandem_transport::redirect::{self, Follow};
 use crate::failure::{refused, usage};
 use crate::output::plain;
 
-/// An answer must come within this, and the next piece of one that takes longer.
+/// The timeout for a response, and for each chunk of a streamed response.
 const TIMEOUT: Duration = Duration::from_secs(40);
-/// A node that is asked how it is answers within this, or is not well.
+/// The timeout for a status request. A healthy node responds well within it.
 const LOOK: Duration = Duration::from_secs(8);
-/// A connection must stand within this.
+/// The timeout for establishing a connection.
 const CONNECT: Duration = Duration::from_secs(3);
-/// A whole file must come within this, and a stream end.
+/// The timeout for a whole file transfer or stream.
 const FETCH: Duration = Duration::from_secs(24 * 3600);
-/// Items fetched at once.
+/// The page size for lists.
 const PAGE: usize = 1000;
 
 /// A client of one cluster.
 #[derive(Clone)]
 pub(crate) struct Client {
     http: reqwest::Client,
-    /// Tried in turn, from the one on that answered last.
+    /// The nodes' base URLs. They are tried in order, starting with the one that responded last.
     bases: Vec<String>,
     answered: Arc<AtomicUsize>,
     token: String,
@@ -48,16 +48,16 @@ impl Client {
     pub(crate) fn new(api: &str, token: String) -> anyhow::Result<Client> {
         let bases: Vec<String> =
             api.split(',').map(|url| url.trim().trim_end_matches('/').to_owned()).collect();
-        // Where it is there already, it is the same.
+        // This fails only if the same provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let is_secure = |url: &String| url.starts_with("https://");
         if let Some(odd) = bases.iter().find(|url| !url.starts_with("http://") && !is_secure(url)) {
             let todo = "give --api as http://HOST:PORT or https://HOST:PORT";
-            return Err(usage(format!("not an API address: {odd:?}"), todo));
+            return Err(usage(format!("invalid API address: {odd:?}"), todo));
         }
         let http = reqwest::Client::builder().timeout(TIMEOUT).read_timeout(TIMEOUT).connect_timeout(CONNECT);
         let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
-        // A machine without any CA's certificates can still speak plain HTTP.
+        // Plain HTTP must work on a machine that has no CA certificates.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
         Ok(Client { http: http.no_proxy().build()?, bases, answered: Arc::default(), token })
     }
@@ -67,23 +67,23 @@ impl Client {
         Client::new(api, self.token.clone())
     }
 
-    /// Reads something.
+    /// Sends a GET and parses the JSON response.
     pub(crate) async fn get<T: DeserializeOwned>(
         &self,
         path: &str,
         query: &[(&str, &str)],
     ) -> anyhow::Result<T> {
         let response = self.send(Method::GET, path, |request| request.query(query)).await?;
-        response.json().await.with_context(|| format!("the answer to {path} can't be read"))
+        response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
-    /// Reads how a node or the cluster is: who looks is not kept waiting by a node that hangs.
+    /// Like `get`, with a short timeout, so that a hung node does not delay a status display.
     pub(crate) async fn look<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let response = self.send(Method::GET, path, |request| request.timeout(LOOK)).await?;
-        response.json().await.with_context(|| format!("the answer to {path} can't be read"))
+        response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
-    /// Sends something and reads the answer.
+    /// Sends a POST with a JSON body and parses the JSON response.
     pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -91,10 +91,10 @@ impl Client {
         body: &impl Serialize,
     ) -> anyhow::Result<T> {
         let response = self.send(Method::POST, path, |request| request.query(query).json(body)).await?;
-        response.json().await.with_context(|| format!("the answer to {path} can't be read"))
+        response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
-    /// Has something made and writes it as it comes; gives how many bytes there were. It may take as long as it takes.
+    /// Sends a POST and streams the response into `to`. Returns the number of bytes.
     pub(crate) async fn fetch(
         &self,
         path: &str,
@@ -104,14 +104,14 @@ impl Client {
         let endless = |request: RequestBuilder| request.timeout(FETCH).json(body);
         let mut response = self.send(Method::POST, path, endless).await?;
         let mut bytes = 0;
-        while let Some(piece) = response.chunk().await.context("the node broke off")? {
+        while let Some(piece) = response.chunk().await.context("the download was interrupted")? {
             to.write_all(&piece)?;
             bytes += piece.len() as u64;
         }
         Ok(bytes)
     }
 
-    /// Gives a whole file.
+    /// Uploads a file with PUT.
     pub(crate) async fn put_file<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -119,10 +119,10 @@ impl Client {
     ) -> anyhow::Result<T> {
         let response =
             self.send(Method::PUT, path, |request| request.timeout(FETCH).body(bytes.clone())).await?;
-        response.json().await.with_context(|| format!("the answer to {path} can't be read"))
+        response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
-    /// Gives a whole file to be read there.
+    /// Uploads a file with POST.
     pub(crate) async fn post_file<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -131,45 +131,45 @@ impl Client {
     ) -> anyhow::Result<T> {
         let give = |request: RequestBuilder| request.timeout(FETCH).query(query).body(bytes.clone());
         let response = self.send(Method::POST, path, give).await?;
-        response.json().await.with_context(|| format!("the answer to {path} can't be read"))
+        response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
-    /// Reads a file and writes it as it comes.
+    /// Downloads a file into `to`.
     pub(crate) async fn read_file(&self, path: &str, to: &mut impl Write) -> anyhow::Result<()> {
         let mut response = self.stream(path, &[]).await?;
-        while let Some(piece) = response.chunk().await.context("the node broke off")? {
+        while let Some(piece) = response.chunk().await.context("the download was interrupted")? {
             to.write_all(&piece)?;
         }
         Ok(())
     }
 
-    /// Something that goes on and on.
+    /// Opens a long-lived response, such as the event stream.
     pub(crate) async fn stream(&self, path: &str, query: &[(&str, &str)]) -> anyhow::Result<Response> {
         self.send(Method::GET, path, |request| request.timeout(FETCH).query(query)).await
     }
 
-    /// Has something done that has no answer but that it is done.
+    /// Sends a POST without a body and ignores the response body.
     pub(crate) async fn act(&self, path: &str) -> anyhow::Result<()> {
         self.send(Method::POST, path, |request| request).await.map(drop)
     }
 
-    /// Has something done that takes no more than its path.
+    /// Sends a POST without a body and parses the JSON response.
     pub(crate) async fn ask<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let response = self.send(Method::POST, path, |request| request).await?;
-        response.json().await.with_context(|| format!("the answer to {path} can't be read"))
+        response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
-    /// Removes something.
+    /// Sends a DELETE.
     pub(crate) async fn delete(&self, path: &str) -> anyhow::Result<()> {
         self.send(Method::DELETE, path, |request| request).await.map(drop)
     }
 
-    /// Whether a path answers with success, without a token's help.
+    /// Whether a GET of the path succeeds.
     pub(crate) async fn is_ok(&self, path: &str) -> bool {
         self.send(Method::GET, path, |request| request).await.is_ok()
     }
 
-    /// A whole list, page by page, up to `max` items.
+    /// Fetches the pages of a list, up to `max` items.
     pub(crate) async fn list<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -211,7 +211,7 @@ impl Client {
                 Err(error) if error.is_connect() => {
                     last = Some(distrusted(base, &error).unwrap_or_else(|| unreachable(base)));
                 }
-                // What changes something may have been done: only a question is asked of another node.
+                // Only a GET is retried on another node. Any other request may already have taken effect.
                 Err(error) if error.is_timeout() && method == Method::GET => last = Some(silent(base)),
                 Err(error) if error.is_timeout() => return Err(silent(base)),
                 Err(error) => return Err(error.without_url()).with_context(|| base.clone()),
@@ -221,29 +221,29 @@ impl Client {
     }
 }
 
-/// What is wrong with the certificate that was shown, if that is why there is no connection.
+/// Returns an error for the user if the connection failed because of TLS.
 fn distrusted(base: &str, error: &reqwest::Error) -> Option<anyhow::Error> {
     let fault = tls_fault(error)?;
-    let todo = "--api names the host as its certificate does; for a CA of your own, SSL_CERT_FILE names its certificate";
+    let todo = "the host in --api must match the certificate; for a private CA, set SSL_CERT_FILE";
     Some(refused(format!("{base} is not trusted: {fault}"), todo))
 }
 
 fn tls_fault<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
     match error.downcast_ref::<io::Error>() {
-        // Its source is not what it holds, but the source of that.
+        // `io::Error::source` skips the wrapped error, so use `get_ref`.
         Some(error) => tls_fault(error.get_ref()?),
         None => error.downcast_ref().or_else(|| tls_fault(error.source()?)),
     }
 }
 
 fn unreachable(base: &str) -> anyhow::Error {
-    let todo = "is the node running? Another node of the cluster answers as well: --api http://HOST:PORT or TANDEM_API";
+    let todo = "is the node running? You can also use another node: --api http://HOST:PORT or TANDEM_API";
     refused(format!("no node answers at {base}"), todo)
 }
 
 fn silent(base: &str) -> anyhow::Error {
-    let todo = "it hangs or is overloaded: look at its log, and ask another node: --api http://HOST:PORT or TANDEM_API";
-    refused(format!("the node at {base} took the question and did not answer in time"), todo)
+    let todo = "it is hung or overloaded; check its log, or use another node: --api http://HOST:PORT or TANDEM_API";
+    refused(format!("the node at {base} accepted the connection and did not answer in time"), todo)
 }
 
 async fn judged(response: Response) -> anyhow::Result<Response> {
@@ -256,14 +256,14 @@ async fn judged(response: Response) -> anyhow::Result<Response> {
         return Err(refused(what, "give the new address as --api or TANDEM_API"));
     }
     let todo = match status {
-        StatusCode::UNAUTHORIZED => "put a valid token into TANDEM_TOKEN or ~/.config/tandem/token",
-        StatusCode::SERVICE_UNAVAILABLE => "look at `tandem cluster status`, then try again",
+        StatusCode::UNAUTHORIZED => "put a valid token in TANDEM_TOKEN or ~/.config/tandem/token",
+        StatusCode::SERVICE_UNAVAILABLE => "check `tandem cluster status`, then try again",
         _ => "",
     };
     let what = match response.json::<Problem>().await {
         Ok(Problem { errors, .. }) if !errors.is_empty() => {
             let lines: Vec<String> = errors.iter().map(|error| plain(error)).collect();
-            return Err(refused("nothing is taken, because of these rows:", lines.join("\n  ")));
+            return Err(refused("nothing was imported, because these rows are invalid:", lines.join("\n  ")));
         }
         Ok(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
         Ok(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),
@@ -272,7 +272,7 @@ async fn judged(response: Response) -> anyhow::Result<Response> {
     Err(refused(what, todo))
 }
 
-/// The user's token: from TANDEM_TOKEN, else from the file.
+/// The user's token, from TANDEM_TOKEN or else from the token file.
 fn token() -> anyhow::Result<String> {
     if let Ok(token) = std::env::var("TANDEM_TOKEN") {
         return Ok(token.trim().to_owned());
@@ -282,11 +282,11 @@ fn token() -> anyhow::Result<String> {
     let file = folder.map(|folder| folder.join("tandem/token"));
     match file.and_then(|file| std::fs::read_to_string(file).ok()) {
         Some(token) => Ok(token.trim().to_owned()),
-        None => Err(refused("no token", "put it into TANDEM_TOKEN or ~/.config/tandem/token")),
+        None => Err(refused("no token", "put an API token in TANDEM_TOKEN or ~/.config/tandem/token")),
     }
 }
 
-/// A text as one segment of a path.
+/// Percent-encodes text as one path segment.
 pub(crate) fn segment(text: &str) -> String {
     let plain = |b: &u8| b.is_ascii_alphanumeric() || b"-_.~+".contains(b);
     text.bytes().map(|b| if plain(&b) { char::from(b).to_string() } else { format!("%{b:02X}") }).collect()

@@ -1,4 +1,4 @@
-//! What each command does.
+//! Dispatches each command to its implementation.
 
 mod account;
 mod backup;
@@ -37,7 +37,7 @@ use crate::cli::{
 use crate::client::{Client, segment};
 use crate::{demo, node};
 
-/// Carries out a command.
+/// Runs a command.
 pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
     match cli.command {
         Command::Demo(args) => wait(demo::run(args)),
@@ -210,7 +210,7 @@ fn run_token(command: TokenCommand) -> anyhow::Result<()> {
     }
 }
 
-/// Runs a command that asks a node.
+/// Runs a command that needs an API client.
 fn with<F: Future<Output = anyhow::Result<()>>>(
     remote: &Remote,
     command: impl FnOnce(Client) -> F,
@@ -223,7 +223,7 @@ fn wait(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(work)
 }
 
-/// The path of a list: a tenant's, or everybody's.
+/// The API path of a list, for one tenant or for the whole cluster.
 fn scoped(tenant: Option<&str>, list: &str) -> String {
     match tenant {
         Some(tenant) => format!("/v1/tenants/{}/{list}", segment(tenant)),

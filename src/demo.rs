@@ -1,4 +1,4 @@
-//! `tandem demo`: three real nodes on one machine, brought up from nothing or from their state, watched, stopped.
+//! `tandem demo`: starts three nodes on one machine, new or from their saved state, then monitors and stops them.
 
 mod content;
 mod controls;
@@ -32,9 +32,8 @@ use crate::node::first_token;
 use crate::node::signals::Signals;
 use crate::output::{print, progress};
 
-/// All of it must stand within this.
+/// The time limit for the whole startup.
 const START_MAX: Duration = Duration::from_secs(90);
-/// Between two looks.
 const LOOK: Duration = Duration::from_millis(100);
 
 /// Runs the demo until a signal ends it.
@@ -56,21 +55,21 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
         Ok(credentials) => {
             let menu = first_menu(&layout, &credentials).await;
             let link = voice_phone::link(&layout, &credentials, is_made_up).await.unwrap_or_else(|error| {
-                progress(&format!("there is no link to the console: {error:#}"));
+                progress(&format!("cannot create a console link: {error:#}"));
                 None
             });
             let console = screen::console(tandem_api::has_console(), link.as_deref());
             if let Err(error) = print(&screen::ready(&layout, &credentials, menu.as_deref(), &console)) {
-                progress(&format!("nobody sees what to do: {error:#}"));
+                progress(&format!("cannot print the instructions: {error:#}"));
             }
             let mut orders = controls::open(&layout).await.inspect_err(|error| {
-                progress(&format!("the buttons of the demo's page do nothing: {error:#}"));
+                progress(&format!("the console's demo controls are unavailable: {error:#}"));
             });
             let people = async {
                 if is_made_up && !args.no_people {
-                    // The demo goes on without him.
+                    // The demo continues without the simulated colleague.
                     if let Err(error) = voice_phone::call_guests(&layout, &credentials).await {
-                        progress(&format!("nobody calls the browser: {error:#}"));
+                        progress(&format!("cannot start the simulated colleague: {error:#}"));
                     }
                 }
                 std::future::pending().await
@@ -144,7 +143,7 @@ fn start_first(
 ) -> anyhow::Result<()> {
     let node = layout.first()?;
     if !node.is_prepared() {
-        progress("making a new cluster ...");
+        progress("creating a new cluster ...");
         credentials.save(layout)?;
         let hash = first_hash.unwrap_or_else(|| tandem_api::token::hash(&credentials.admin_token));
         prepare(&Config::load(&node.config())?, hash)?;
@@ -153,20 +152,20 @@ fn start_first(
 }
 
 async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result<()> {
-    progress(&format!("{} joins ...", node.name));
+    progress(&format!("{} is joining ...", node.name));
     let body = json!({ "role": "full", "valid_s": 300 });
-    let invited = until(deadline, "n1 can't invite", async || {
+    let invited = until(deadline, "n1 did not issue a join token", async || {
         client.post::<InvitationView>("/v1/cluster/invite", &[], &body).await.ok()
     });
     let token = invited.await?.token;
     let config = Config::load(&node.config())?;
-    let joined = until(deadline, "a node can't join", async || {
+    let joined = until(deadline, "a node could not join", async || {
         tandem_cluster::join(&config.data, &token, &config.name).await.ok()
     });
     joined.await.map(drop)
 }
 
-/// Waits until every node is a voter that answers, and takes calls.
+/// Waits until every node is a reachable voter and is ready for calls.
 async fn all_up(layout: &Layout, client: &Client, deadline: Instant) -> anyhow::Result<()> {
     let whole = |status: &StatusView| {
         let up = |name: &str| {
@@ -185,13 +184,13 @@ async fn all_up(layout: &Layout, client: &Client, deadline: Instant) -> anyhow::
     .await?;
     for node in &layout.nodes {
         let client = Client::new(&node.api_url(), String::new())?;
-        let why = format!("{} takes no calls", node.name);
+        let why = format!("{} is not ready for calls", node.name);
         until(deadline, &why, async || client.is_ok("/readyz").await.then_some(())).await?;
     }
     Ok(())
 }
 
-/// Applies the content; a cluster that has tenants already keeps what it has, unless a file is given.
+/// Applies the given file. Without one, creates the example tenants unless the cluster already has tenants.
 async fn fill(
     client: &Client,
     wanted: Option<&WantedConfig>,
@@ -214,10 +213,10 @@ async fn fill(
         }
     };
     progress("applying tenants and extensions ...");
-    client.post::<Value>("/v1/config", &[], &body).await.context("the demo's content").map(drop)
+    client.post::<Value>("/v1/config", &[], &body).await.context("cannot apply the configuration").map(drop)
 }
 
-/// Waits until every node has applied what was acknowledged so far.
+/// Waits until every node has applied all committed changes.
 async fn everywhere(layout: &Layout, credentials: &Credentials, deadline: Instant) -> anyhow::Result<()> {
     for node in &layout.nodes {
         let client = Client::new(&node.api_url(), credentials.admin_token.clone())?;
@@ -230,7 +229,7 @@ async fn everywhere(layout: &Layout, credentials: &Credentials, deadline: Instan
     Ok(())
 }
 
-/// A number that leads to a callflow, of the tenant whose phones the screen shows.
+/// A number that routes to a call flow, in the tenant whose logins are printed.
 async fn first_menu(layout: &Layout, credentials: &Credentials) -> Option<String> {
     let client = Client::new(&layout.first().ok()?.api_url(), credentials.admin_token.clone()).ok()?;
     let path = format!("/v1/tenants/{}/numbers", credentials.extensions.first()?.tenant);
@@ -239,7 +238,7 @@ async fn first_menu(layout: &Layout, credentials: &Credentials) -> Option<String
     served.map(|number| number.number)
 }
 
-/// Looks again and again until there is something.
+/// Polls until `poll` returns a value. Fails with `why` at the deadline.
 async fn until<T>(
     deadline: Instant,
     why: &str,
@@ -250,7 +249,7 @@ async fn until<T>(
             return Ok(found);
         }
         if Instant::now() > deadline {
-            return Err(refused(why, "look at tandem.log in the folders n1, n2 and n3 of the demo"));
+            return Err(refused(why, "see tandem.log in the demo's directories n1, n2 and n3"));
         }
         tokio::time::sleep(LOOK).await;
     }

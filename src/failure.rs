@@ -1,15 +1,15 @@
-//! Errors for people: what was wrong, where, and what to do.
+//! CLI errors: what failed, where, and how to fix it.
 
 use std::fmt;
 
 use crate::output::plain;
 
-/// The command line was understood, but what was asked was not done.
+/// The exit code for a valid command that failed or was refused.
 const REFUSED: u8 = 1;
-/// The command line makes no sense.
+/// The exit code for an invalid command line.
 const USAGE: u8 = 2;
 
-/// What was wrong, with what to do about it.
+/// An error message with a hint for the user.
 #[derive(Debug)]
 pub(crate) struct Failure {
     what: String,
@@ -17,12 +17,12 @@ pub(crate) struct Failure {
     code: u8,
 }
 
-/// Something was refused or failed.
+/// An error for an operation that failed or was refused.
 pub(crate) fn refused(what: impl Into<String>, todo: impl Into<String>) -> anyhow::Error {
     Failure { what: what.into(), todo: todo.into(), code: REFUSED }.into()
 }
 
-/// The command was used wrongly in a way that only shows later.
+/// A usage error that clap cannot detect.
 pub(crate) fn usage(what: impl Into<String>, todo: impl Into<String>) -> anyhow::Error {
     Failure { what: what.into(), todo: todo.into(), code: USAGE }.into()
 }
@@ -35,7 +35,7 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// The whole chain in one line, and below it what to do.
+/// Formats the error chain on one line, with the hint below it.
 pub(crate) fn describe(error: &anyhow::Error) -> String {
     let what = plain(&format!("{error:#}"));
     let todo =
@@ -46,7 +46,7 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
     }
 }
 
-/// 1 for what was refused or failed, 2 for wrong usage.
+/// The exit code: 1 for a failure or refusal, 2 for a usage error.
 pub(crate) fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(|cause| cause.downcast_ref::<Failure>()).map_or(REFUSED, |failure| failure.code)
 }

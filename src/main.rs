@@ -1,6 +1,6 @@
-//! Tandem, the binary: command line, configuration, the start and end of a node, the demo.
+//! The `tandem` binary: the command line, the configuration file, node startup and shutdown, and the demo.
 //!
-//! Nothing is decided here: nodes are wired from the crates below, and every other command talks to a node's HTTP API.
+//! It has no call logic. It assembles a node from the other crates, and most other commands call a node's HTTP API.
 //! Start reading at `cli`, then `node` and `demo`.
 
 mod cli;
@@ -20,7 +20,7 @@ use clap::Parser;
 
 use crate::cli::Cli;
 
-/// With glibc's a call costs a sixth more CPU time.
+/// With glibc's allocator, a call costs a sixth more CPU time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,7 +1,7 @@
-//! One node, from its start to its orderly end: a [`guard`], and the worker that it starts and waits for.
+//! The lifecycle of a node, which is two processes: a [`watchdog`] and the worker that it starts.
 //!
-//! Order of the worker's start: open-files limit, log, cluster (which takes the data directory), pid file, switch, API. The end is the
-//! reverse: no new work, calls handed over or ended, files closed.
+//! The worker starts in this order: logging, open-files limit, cluster (which locks the data directory), PID file,
+//! switch, API. Shutdown is the reverse: refuse new work, hand over or end calls, close files.
 
 mod certificate;
 #[cfg(feature = "faults")]
@@ -32,10 +32,10 @@ use crate::failure::refused;
 use crate::node::limits::Shares;
 use crate::node::signals::Signals;
 
-/// Recorded figures are brought in order this often.
+/// The interval of the Prometheus recorder's upkeep.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// Runs a node until a signal ends it: its guard, or, under one, its worker.
+/// Runs a node until a signal stops it. This process is the watchdog, or the worker if `guarded_by` is set.
 pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> anyhow::Result<()> {
     let Some(guard) = guarded_by else { return watchdog::run(config, log_json) };
     watchdog::be_guarded(guard)?;
@@ -55,7 +55,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     done
 }
 
-/// Bounds of what is measured in seconds: from a flush of a disk to a slow request.
+/// The histogram buckets for durations in seconds, from a disk flush to a slow request.
 const BUCKETS_S: [f64; 13] = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.5, 10.0];
 
 async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
@@ -71,7 +71,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     let cluster = cluster.map_err(|error| refused(error.to_string(), start_hint(config, &error)))?;
     let pid_file = pid::PidFile::write(config);
     let service = service(config);
-    let services = Services::start().await.context("the supervisor of the background services")?;
+    let services = Services::start().await.context("cannot start the service supervisor")?;
     let (to_guard, wanted) = (watchdog::ToGuard::new(cluster.clone())?, service.wanted.subscribe());
     services.spawn_urgent("guard", move || to_guard.clone().speak(wanted.clone()));
     start_services(&services, config, &cluster, prometheus.clone());
@@ -82,7 +82,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     let https = config.tls.is_some().then_some(certificate);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {
-        // The listener is gone with the task. A node without its API is restarted as a whole.
+        // The panic has closed the listener. Abort, so that the whole node is restarted.
         if serving.await.is_err_and(|error| error.is_panic()) {
             std::process::abort();
         }
@@ -93,7 +93,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     let ended = run_until_ended(config, &cluster, &switch, &mut signals).await;
     match &ended {
         Ok(()) => tracing::info!(
-            "stopping: calls go to other nodes, or end where none takes them; a second signal stops at once"
+            "stopping: calls move to other nodes, or end if none takes them; a second signal stops at once"
         ),
         Err(error) => tracing::error!(%error, "this node can't go on"),
     }
@@ -102,7 +102,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     api.stop();
     switch.stop().await;
     let _ = serving.await;
-    // Who has them next finds them free.
+    // Release the service addresses, so that they are free for the next holder.
     service.wanted.send_replace(Vec::new());
     cluster.shutdown().await;
     drop(pid_file);
@@ -126,7 +126,8 @@ fn start_services(services: &Services, config: &Config, cluster: &Cluster, prome
     services.spawn("metrics", move || upkeep(prometheus.clone()));
 }
 
-/// Phones are served once the cluster has heard of this start; then until a signal, or a fault of the disk.
+/// Starts SIP once the cluster has committed this node's start. Runs until a signal or a fatal error, such as a disk
+/// failure.
 async fn run_until_ended(
     config: &Config,
     cluster: &Cluster,
@@ -135,7 +136,7 @@ async fn run_until_ended(
 ) -> anyhow::Result<()> {
     let serve_phones = async {
         while !cluster.announced(ANNOUNCED_WAIT).await {
-            tracing::warn!("no quorum has heard of this start yet: phones are not served");
+            tracing::warn!("waiting for a quorum to commit this node's start: phones are not served");
         }
         if cluster.role() == Role::Full {
             switch.start(config, cluster).await?;
@@ -145,12 +146,12 @@ async fn run_until_ended(
     };
     tokio::select! {
         () = signals.next() => Ok(()),
-        reason = cluster.failed() => Err(refused(reason, "deploy/runbooks/node-lost.md says what to do")),
+        reason = cluster.failed() => Err(refused(reason, "see deploy/runbooks/node-lost.md")),
         served = serve_phones => served,
     }
 }
 
-/// How often the log says that this node still waits for a quorum.
+/// The interval of the warning that this node is still waiting for a quorum.
 const ANNOUNCED_WAIT: Duration = Duration::from_secs(10);
 
 fn service(config: &Config) -> Service {
@@ -172,22 +173,22 @@ fn node_config(config: &Config) -> NodeConfig {
     }
 }
 
-/// What to do about a node that doesn't start, where its error doesn't say so itself.
+/// The hint for a startup error whose own message has none.
 fn start_hint(config: &Config, error: &StartError) -> String {
     let file = config.path.display();
     match error {
         StartError::NotPrepared(_) => format!(
-            "a new cluster: tandem cluster init --config {file}; one more node: tandem cluster join TOKEN --config {file}"
+            "new cluster: tandem cluster init --config {file}; new node: tandem cluster join TOKEN --config {file}"
         ),
         StartError::Secrets(_) => {
-            "put back this node's own secrets.json, with mode 0600; if it is lost, let the machine join as a \
-             new node, in an empty directory, and remove this one by `tandem cluster remove`"
+            "restore this node's own secrets.json with mode 0600; if it is lost, join the machine as a \
+             new node with an empty directory, and remove this one with `tandem cluster remove`"
                 .to_owned()
         }
         StartError::InUse(_) => {
             format!("its pid is in tandem.pid: in /run/tandem if systemd started it, else beside {file}")
         }
-        StartError::Listen { .. } => format!("end what has the address, or change cluster.listen in {file}"),
+        StartError::Listen { .. } => format!("free the address, or change cluster.listen in {file}"),
         StartError::Format0(_) | StartError::Newer(_) => "see docs/operations/upgrades.md".to_owned(),
         // Raft passes on the state machine's refusal only as text.
         StartError::Raft(why) if why.contains("install a newer one") => {
@@ -197,7 +198,7 @@ fn start_hint(config: &Config, error: &StartError) -> String {
             format!("set node.data in {file} to the new directory; if the move was interrupted, run it again")
         }
         StartError::MoveIncomplete(_) => String::new(),
-        _ => "deploy/runbooks/node-lost.md says what to do".to_owned(),
+        _ => "see deploy/runbooks/node-lost.md".to_owned(),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Printing: tables for people, JSON and YAML for programs, errors on standard error.
+//! Output: tables for people, JSON and YAML for programs, and errors on standard error.
 
 mod table;
 
@@ -11,7 +11,7 @@ pub(crate) use tandem_state::escape::{plain, plain_lines};
 
 use crate::cli::Format;
 
-/// Prints text as it is. A reader that went away is no error.
+/// Prints text unchanged. A broken pipe is not an error.
 pub(crate) fn print(text: &str) -> anyhow::Result<()> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
@@ -20,7 +20,7 @@ pub(crate) fn print(text: &str) -> anyhow::Result<()> {
     }
 }
 
-/// Prints a value, or for people what `table` makes of it.
+/// Prints a value in the chosen format. `table` renders the table format.
 pub(crate) fn show<T: Serialize>(
     format: Format,
     value: &T,
@@ -33,7 +33,7 @@ pub(crate) fn show<T: Serialize>(
     })
 }
 
-/// A value as JSON. What its own rules leave as it is, such as C1 control characters, is escaped too.
+/// Formats a value as JSON. Also escapes characters that JSON allows unescaped, such as C1 controls.
 pub(crate) fn json<T: Serialize>(value: &T) -> anyhow::Result<String> {
     Ok(plain_lines(&serde_json::to_string_pretty(value)?) + "\n")
 }
@@ -44,22 +44,22 @@ pub(crate) fn yaml<T: Serialize>(value: &T) -> anyhow::Result<String> {
     Ok(if text.ends_with('\n') { text } else { text + "\n" })
 }
 
-/// What a terminal shows in bold.
+/// Makes text bold if standard output uses colours.
 pub(crate) fn bold(text: &str) -> String {
     if coloured() { format!("\u{1b}[1m{text}\u{1b}[0m") } else { text.to_owned() }
 }
 
-/// Whether standard output is a terminal that wants colours.
+/// Whether standard output is a terminal and `NO_COLOR` is unset.
 pub(crate) fn coloured() -> bool {
     io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none()
 }
 
-/// Says on standard error what was wrong.
+/// Prints an error to standard error.
 pub(crate) fn complain(text: &str) {
     let _ = writeln!(io::stderr().lock(), "tandem: {text}");
 }
 
-/// Says on standard error how far something is.
+/// Prints a progress message to standard error.
 pub(crate) fn progress(text: &str) {
     let _ = writeln!(io::stderr().lock(), "{text}");
 }

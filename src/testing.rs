@@ -1,11 +1,11 @@
-//! What unit tests share.
+//! Helpers for unit tests.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 static COUNT: AtomicU32 = AtomicU32::new(0);
 
-/// A new, empty directory, gone when dropped.
+/// A temporary directory that is deleted on drop.
 pub(crate) struct Scratch(PathBuf);
 
 impl Scratch {

@@ -1,5 +1,6 @@
-//! How many small writes a second etcd commits, for the comparison in `make bench`: W writers, each waiting for its
-//! answer before it writes again, over gRPC by hand (one HTTP/2 connection per 64 writers; PutRequest has two fields).
+//! Measures how many small writes etcd commits per second, for the comparison in `make bench`. Each writer waits for
+//! its response before it writes again. The gRPC client is hand-written: `PutRequest` has two fields, and 64 writers
+//! share one HTTP/2 connection.
 //!
 //! `etcd_commits ENDPOINT WRITERS SECONDS VALUE_BYTES` prints one line of JSON.
 
@@ -67,7 +68,7 @@ async fn write(
     Ok(())
 }
 
-/// One `etcdserverpb.KV/Put`, to its trailers; a status other than 0 ends the program.
+/// Sends one `etcdserverpb.KV/Put` and reads its trailers. A gRPC status other than 0 ends the program.
 async fn put(
     client: &mut SendRequest<Bytes>,
     endpoint: &str,
@@ -93,7 +94,7 @@ async fn put(
     }
 }
 
-/// The gRPC frame of PutRequest { key = 1, value = 2 }; lengths below 2^14.
+/// The gRPC frame of `PutRequest { key = 1, value = 2 }`. Lengths must be below 2^14.
 fn frame(key: &[u8], value: &[u8]) -> Bytes {
     let mut message = BytesMut::new();
     for (tag, field) in [(0x0a, key), (0x12, value)] {

@@ -1,5 +1,5 @@
-//! `tandem-phones calls`: pairs of registered phones call each other, as a stream of short calls or as a plateau of
-//! standing ones, with or without sound.
+//! `tandem-phones calls`: pairs of registered phones call each other, with or without RTP. The load is a stream of
+//! short calls or a plateau of concurrent calls.
 
 mod phone;
 
@@ -16,64 +16,64 @@ use std::io;
 use std::net::SocketAddrV4;
 use std::time::{Duration, Instant};
 
-/// Who ends the calls.
+/// The side that sends BYE.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ends {
     /// Always the caller.
     Caller,
-    /// Always the called phone.
+    /// Always the callee.
     Callee,
-    /// In turn.
+    /// The caller and the callee alternate.
     Both,
-    /// Each his own: they are in two calls.
+    /// Both sides send BYE, because they are in two separate calls.
     Each,
 }
 
-/// One run.
+/// The settings of a run.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// The calling phones, and where they send their calls.
+    /// The calling phones and their SIP servers.
     pub callers: Phones,
-    /// The called phones; caller `n` calls phone `n` of these.
+    /// The called phones. Caller `n` calls callee `n`.
     pub callees: Phones,
-    /// What callers dial before its number: a queue or a room may be there that leads to it.
+    /// Dialled before the callee's number, for example to reach the callee through a queue or a conference.
     pub prefix: String,
-    /// Calls in all; on a plateau, calls at the same time.
+    /// The total number of calls. On a plateau, they are all concurrent.
     pub calls: usize,
     /// New calls per second.
     pub rate: f64,
     /// How long each call, or the plateau, is held.
     pub hold: Duration,
-    /// All calls up, then hold and measure, then all down.
+    /// Sets up all calls, holds them while measuring, then ends them all.
     pub plateau: bool,
-    /// With sound.
+    /// Sends and receives RTP.
     pub rtp: bool,
-    /// The calling phones are browsers: ICE, and sound that is encrypted by the keys of a DTLS handshake.
+    /// The callers use WebRTC: ICE and DTLS-SRTP.
     pub browsers: bool,
-    /// First port of the phones' media.
+    /// The first RTP port of the phones.
     pub rtp_port: u16,
     /// How long the called phone rings.
     pub ring: Duration,
-    /// Who ends the calls.
+    /// The side that sends BYE.
     pub ends: Ends,
-    /// Register the called phones first.
+    /// Registers the called phones first.
     pub register: bool,
     /// The process trees whose CPU and memory are measured.
     pub pids: Vec<u32>,
     /// How long a request waits for its final response.
     pub patience: Duration,
-    /// Who is shown what happens while it happens.
+    /// Records events while the run is in progress.
     pub watch: Option<Watch>,
 }
 
-/// Timers of calls.
+/// The timers of a call.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Due {
     /// The called phone answers.
     Answer(usize),
-    /// The 200 goes out again.
+    /// The callee retransmits its 200 OK.
     Repeat(usize),
-    /// One side hangs up this pair.
+    /// The call of this pair is hung up.
     Hangup(usize),
 }
 
@@ -103,10 +103,10 @@ struct Run<'a> {
     up_seconds: f64,
 }
 
-/// Runs it and gives one JSON object.
+/// Runs the calls and returns the results as one JSON object.
 ///
 /// # Errors
-/// When addresses can't be bound, or the phones can't register.
+/// Fails if an address cannot be bound or the phones cannot register.
 pub fn run(options: &Options) -> io::Result<Value> {
     let first = measure::usage(&options.pids);
     let registered = if options.register { Some(register_phones(options)?) } else { None };
@@ -169,12 +169,12 @@ fn register_phones(options: &Options) -> io::Result<Value> {
     };
     let result = register::run(&register)?;
     if result.get("registered").and_then(Value::as_u64) != u64::try_from(options.callees.count).ok() {
-        return Err(io::Error::other(format!("the called phones can't register: {result}")));
+        return Err(io::Error::other(format!("the called phones cannot register: {result}")));
     }
     Ok(result)
 }
 
-/// The measured stretch.
+/// The measurement window.
 #[derive(Default)]
 struct Window {
     seconds: f64,
@@ -213,7 +213,7 @@ impl Run<'_> {
         })
     }
 
-    /// Calls come and go at the rate; CPU counts from the first to the last.
+    /// Places and ends calls at the configured rate. CPU time is measured from the first call to the last.
     fn stream(&mut self, began: Instant, start: Usage) -> Window {
         self.media_reset();
         self.place(began);
@@ -233,7 +233,7 @@ impl Run<'_> {
         }
     }
 
-    /// All calls up, one second of rest, the measured stretch, all down.
+    /// Sets up all calls, waits one second, measures for the hold time, and ends all calls.
     fn plateau(&mut self, began: Instant) -> Window {
         self.place(began);
         let limit = Instant::now() + self.options.patience;
@@ -263,7 +263,7 @@ impl Run<'_> {
         Window { seconds, calls, call_minutes: calls as f64 * seconds / 60.0, start, end, report }
     }
 
-    /// Begins all calls at the rate; waits when no pair is free.
+    /// Places all calls at the configured rate. Waits while no pair is free.
     fn place(&mut self, began: Instant) {
         while self.started < self.options.calls {
             let at = began + Duration::from_secs_f64(self.started as f64 / self.options.rate);
@@ -290,7 +290,7 @@ impl Run<'_> {
     }
 
     fn step(&mut self, until: Instant) {
-        // Who watches is shown a count in time, whatever happens.
+        // Wake up often enough to give the monitor its samples, even without traffic.
         let until = match &self.options.watch {
             Some(_) => until.min(Instant::now() + Duration::from_millis(20)),
             None => until,
@@ -309,7 +309,7 @@ impl Run<'_> {
         }
     }
 
-    /// Calls that are answered on both sides now.
+    /// The number of calls that are answered on both sides.
     fn up(&self) -> usize {
         let is_up = |leg: Option<usize>| {
             leg.and_then(|leg| self.legs.get(leg)).is_some_and(|leg| leg.phase == Phase::Up)
@@ -317,7 +317,7 @@ impl Run<'_> {
         self.pairs.iter().filter(|pair| is_up(pair.caller) && is_up(pair.callee)).count()
     }
 
-    /// Calls that never came to an end are failures, with the phase in which each side was left.
+    /// Counts unfinished calls as failures, with the phase of each leg.
     fn abandon(&mut self) {
         for pair in 0..self.pairs.len() {
             let Some(Pair { caller: Some(caller), callee, .. }) = self.pairs.get(pair).cloned() else {

@@ -1,30 +1,30 @@
-//! The answer to a digest challenge: RFC 2617 and RFC 8760, MD5 and SHA-256, with and without `qop=auth`.
+//! Digest authentication for a client (RFC 2617 and RFC 8760): MD5 and SHA-256, with and without `qop=auth`.
 
 use crate::message::Message;
 use md5::Md5;
 use sha2::{Digest as _, Sha256};
 
-/// Who a phone says it is.
+/// A phone's credentials.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Credentials {
     /// The user name in the challenge's realm.
     pub user: String,
-    /// Its password.
+    /// The password.
     pub password: String,
 }
 
-/// Which challenge to answer when there are several.
+/// Selects the challenge to answer when a response has several.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Algorithm {
-    /// The first one that we know, as RFC 8760 section 2.4 asks.
+    /// The first supported one (RFC 8760 section 2.4).
     First,
-    /// Only MD5, as an old phone.
+    /// MD5 only, like an old phone.
     Md5,
     /// Only SHA-256.
     Sha256,
 }
 
-/// One challenge, and how often its nonce was used.
+/// A challenge and its nonce count.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Challenge {
     header: &'static str,
@@ -71,7 +71,7 @@ impl Challenge {
         })
     }
 
-    /// The header, name and value, that answers the challenge for this request; each call is one use of the nonce.
+    /// Returns the name and value of the authorization header for a request, and increments the nonce count.
     pub fn answer(&mut self, who: &Credentials, method: &str, uri: &str) -> (&'static str, String) {
         self.count += 1;
         let ha1 = self.hash(&format!("{}:{}:{}", who.user, self.realm, who.password));
@@ -108,7 +108,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// `name=value, name="quoted, value"` as pairs.
+/// Splits `name=value, name="quoted, value"` into pairs.
 fn fields(text: &str) -> Vec<(String, String)> {
     let mut pairs = Vec::new();
     let mut rest = text;

@@ -1,5 +1,5 @@
-//! One UDP socket that many phones share: client transactions with retransmission (RFC 3261 section 17.1), a memory of
-//! responses for retransmitted requests, and a timer queue. One thread; `poll` gives what happened.
+//! A UDP socket that many phones share. It has client transactions with retransmission (RFC 3261 section 17.1), a cache
+//! of responses for retransmitted requests, and a timer queue. It is single-threaded: `poll` returns the events.
 
 use crate::message::Message;
 use crate::monitor::Watch;
@@ -12,36 +12,36 @@ use std::time::{Duration, Instant};
 
 const T1: Duration = Duration::from_millis(500);
 const T2: Duration = Duration::from_secs(4);
-/// How long an answered request is remembered (timer J), and the default life of a client transaction (timer B).
+/// How long a response stays cached (Timer J), and the default timeout of a client transaction (Timer B).
 const LIFE: Duration = Duration::from_secs(32);
 
-/// What `poll` saw. `owner` is what was given to `send`.
+/// An event that `poll` returns.
 #[derive(Debug)]
 pub enum Event<Due> {
-    /// A response to a request of ours; final ones end its transaction.
+    /// A response to one of this endpoint's requests. A final response ends the transaction.
     Response {
-        /// Given to `send`.
+        /// The value that was passed to `send`.
         owner: usize,
         /// The response.
         message: Message,
         /// When the request was first sent.
         sent: Instant,
     },
-    /// No final response came in time.
+    /// No final response arrived in time.
     Timeout {
-        /// Given to `send`.
+        /// The value that was passed to `send`.
         owner: usize,
         /// The request's method.
         method: String,
     },
-    /// A request, not seen before.
+    /// A request that is not a retransmission.
     Request {
         /// The request.
         message: Message,
-        /// Where it came from.
+        /// The source address.
         from: SocketAddrV4,
     },
-    /// A timer set by `after`.
+    /// A timer that was set with `after` has fired.
     Due(Due),
 }
 
@@ -62,7 +62,7 @@ struct Client {
     provisional: bool,
 }
 
-/// So many have been there in this process: the words of one are never those of another.
+/// The number of endpoints created in this process. It keeps their tags, branches and Call-IDs distinct.
 static ENDPOINTS: AtomicU64 = AtomicU64::new(0);
 
 /// The shared socket.
@@ -74,19 +74,19 @@ pub struct Endpoint<Due> {
     timers: BTreeMap<(Instant, u64), Timer<Due>>,
     serial: u64,
     life: Duration,
-    /// Who is shown each message that arrives.
+    /// Records each received message.
     pub watch: Option<Watch>,
-    /// How often a request had to be sent again.
+    /// The number of retransmissions.
     pub retransmissions: u64,
-    /// Things that a correct peer doesn't send, by kind.
+    /// Counts of events that a correct peer does not cause, by kind.
     pub surprises: BTreeMap<String, u64>,
 }
 
 impl<Due> Endpoint<Due> {
-    /// Binds `local`; port 0 takes any.
+    /// Binds `local`. Port 0 selects a free port.
     ///
     /// # Errors
-    /// When the address can't be bound.
+    /// Fails if the address cannot be bound.
     pub fn bind(local: SocketAddrV4) -> io::Result<Self> {
         let socket = UdpSocket::bind(local)?;
         socket.set_nonblocking(true)?;
@@ -113,12 +113,12 @@ impl<Due> Endpoint<Due> {
         self.local
     }
 
-    /// How long to wait for a final response.
+    /// Sets how long a request waits for its final response.
     pub fn set_life(&mut self, life: Duration) {
         self.life = life;
     }
 
-    /// A word not given before, for tags, branches and Call-IDs.
+    /// Returns a unique string for a tag, a branch or a Call-ID.
     pub fn word(&mut self) -> String {
         self.serial += 1;
         format!("{:x}", self.serial.wrapping_mul(0x9e37_79b9_7f4a_7c15))
@@ -130,12 +130,12 @@ impl<Due> Endpoint<Due> {
         (format!("SIP/2.0/UDP {};branch={branch};rport", self.local), branch)
     }
 
-    /// Counts a surprise.
+    /// Counts an event that a correct peer does not cause.
     pub fn surprise(&mut self, what: impl Into<String>) {
         *self.surprises.entry(what.into()).or_default() += 1;
     }
 
-    /// Sends a request in a transaction of its own; a Via is put on top. Gives what was sent.
+    /// Adds a Via and sends the request in a new client transaction. Returns the request as sent.
     pub fn send(&mut self, mut request: Message, to: SocketAddrV4, owner: usize) -> Message {
         let (via, branch) = self.via();
         request.headers.insert(0, ("Via".into(), via));
@@ -163,7 +163,7 @@ impl<Due> Endpoint<Due> {
         }
     }
 
-    /// Answers a request; the answer is remembered for its retransmissions.
+    /// Sends a response, and caches it for retransmissions of the request.
     pub fn respond(&mut self, request: &Message, response: &Message, to: SocketAddrV4) {
         let bytes = response.to_bytes();
         self.send_raw(&bytes, to);
@@ -183,12 +183,12 @@ impl<Due> Endpoint<Due> {
         self.timers.insert((at, self.serial), timer);
     }
 
-    /// Whether a request of ours still waits for its final response.
+    /// Whether any request is still waiting for its final response.
     pub fn is_busy(&self) -> bool {
         !self.clients.is_empty()
     }
 
-    /// Waits for datagrams and timers, no longer than `until`, and gives all that happened.
+    /// Waits for datagrams and timers, at most until `until`, and returns the events.
     pub fn poll(&mut self, until: Instant) -> Vec<Event<Due>> {
         let next = self.timers.keys().next().map_or(until, |(at, _)| until.min(*at));
         let wait = next.saturating_duration_since(Instant::now());
@@ -238,7 +238,7 @@ impl<Due> Endpoint<Due> {
             return self.surprise("response without branch");
         };
         let Some(client) = self.clients.get_mut(&branch) else {
-            // The 2xx of an INVITE comes again until its ACK arrives; its owner must send that again.
+            // The peer retransmits the 2xx to an INVITE until it gets the ACK, so the ACK must be sent again.
             if message.cseq().is_some_and(|(_, method)| method == "INVITE") && status >= 200 {
                 events.push(Event::Response { owner: usize::MAX, message, sent: Instant::now() });
             }

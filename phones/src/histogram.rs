@@ -1,9 +1,9 @@
-//! Times collected in logarithmic classes of about 3 %: no allocation per sample, percentiles afterwards.
+//! A histogram of durations with logarithmic buckets about 3% wide. Adding a sample does not allocate.
 
 const PER_OCTAVE: f64 = 24.0;
 const CLASSES: usize = 24 * 40;
 
-/// A count per class of nanoseconds, and the largest seen.
+/// The count of each bucket and the largest sample, in nanoseconds.
 #[derive(Debug, Clone)]
 pub struct Histogram {
     classes: Vec<u64>,
@@ -18,12 +18,12 @@ impl Default for Histogram {
 }
 
 impl Histogram {
-    /// Takes one sample.
+    /// Adds a sample.
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         clippy::cast_precision_loss,
-        reason = "bounded by CLASSES"
+        reason = "bounded by BUCKETS"
     )]
     pub fn add(&mut self, ns: u64) {
         let class = ((ns.max(1) as f64).log2() * PER_OCTAVE) as usize;
@@ -34,12 +34,12 @@ impl Histogram {
         self.max_ns = self.max_ns.max(ns);
     }
 
-    /// How many samples were taken.
+    /// The number of samples.
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// The time that this share of the samples stays under, in milliseconds; 0 without samples.
+    /// The percentile `share` (0 to 1) in milliseconds, or 0 without samples.
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
@@ -58,13 +58,13 @@ impl Histogram {
         0.0
     }
 
-    /// The largest sample, milliseconds.
+    /// The largest sample in milliseconds.
     #[expect(clippy::cast_precision_loss, reason = "a report")]
     pub fn max_ms(&self) -> f64 {
         self.max_ns as f64 / 1e6
     }
 
-    /// p50, p99 and max as JSON, milliseconds with three places.
+    /// The count, p50, p99 and maximum as JSON, in milliseconds with three decimals.
     pub fn json(&self) -> serde_json::Value {
         let round = |ms: f64| (ms * 1000.0).round() / 1000.0;
         serde_json::json!({

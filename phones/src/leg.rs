@@ -1,17 +1,17 @@
-//! One phone's half of a call: the dialog (RFC 3261 section 12) as strings, and the requests made in it.
+//! One phone's call leg: the dialog state (RFC 3261 section 12) as strings, and in-dialog requests.
 
 use crate::digest::Challenge;
 use crate::message::{Message, address_of, tag_of, uri_of};
 use std::net::SocketAddrV4;
 
-/// Where a leg is in its life.
+/// The state of a leg.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
     /// INVITE sent or received, not answered.
     Early,
     /// Answered.
     Up,
-    /// We sent BYE.
+    /// The phone has sent BYE.
     Ending,
     /// Ended.
     Over,
@@ -20,36 +20,36 @@ pub enum Phase {
 /// The dialog of one phone.
 #[derive(Debug, Clone)]
 pub struct Leg {
-    /// Which pair of a load run it belongs to.
+    /// The leg's pair in a load run.
     pub pair: usize,
-    /// Whether it placed the call.
+    /// Whether this phone placed the call.
     pub caller: bool,
-    /// Where it is in its life.
+    /// The leg's state.
     pub phase: Phase,
     /// The dialog's Call-ID.
     pub call_id: String,
-    /// From of our requests, tag included.
+    /// The From header of this phone's requests, with its tag.
     pub local: String,
-    /// To of our requests, tag included once known.
+    /// The To header of this phone's requests, with its tag once that is known.
     pub remote: String,
     /// Request-URI of requests in the dialog.
     pub target: String,
     routes: Vec<String>,
     outbound: SocketAddrV4,
-    /// The number of its last request.
+    /// The CSeq number of the last request.
     pub cseq: u32,
-    /// The INVITE received, for its answer.
+    /// The received INVITE, kept to build the response.
     pub invite: Option<Message>,
-    /// The ACK sent, to repeat it.
+    /// The sent ACK, kept for retransmission.
     pub ack: Option<(Vec<u8>, SocketAddrV4)>,
-    /// The 200 sent and not yet acknowledged, and how often it was sent.
+    /// The 200 OK that is waiting for its ACK, with its destination and retransmission count.
     pub unacknowledged: Option<(Vec<u8>, SocketAddrV4, u32)>,
-    /// The challenge answered last.
+    /// The latest digest challenge.
     pub challenge: Option<Challenge>,
 }
 
 impl Leg {
-    /// A leg that calls `uri` through `outbound`.
+    /// Creates a UAC leg that calls `uri` through the outbound proxy `outbound`.
     pub fn calling(pair: usize, from: &str, tag: &str, uri: &str, outbound: SocketAddrV4) -> Leg {
         Leg {
             pair,
@@ -69,7 +69,7 @@ impl Leg {
         }
     }
 
-    /// A leg made by a received INVITE.
+    /// Creates a UAS leg from a received INVITE.
     pub fn called(pair: usize, invite: &Message, tag: &str, from: SocketAddrV4) -> Option<Leg> {
         Some(Leg {
             pair,
@@ -89,12 +89,12 @@ impl Leg {
         })
     }
 
-    /// The tag that names this leg in requests from the other side.
+    /// The local tag, which identifies this leg in the peer's requests.
     pub fn tag(&self) -> &str {
         tag_of(&self.local).unwrap_or_default()
     }
 
-    /// Takes the other side's tag, target and route set from a 2xx.
+    /// Takes the remote tag, the remote target and the route set from a 2xx.
     pub fn establish(&mut self, ok: &Message) {
         if let Some(to) = ok.get("To") {
             to.clone_into(&mut self.remote);
@@ -111,13 +111,13 @@ impl Leg {
         }
     }
 
-    /// Where requests in the dialog go: the first route, else the target.
+    /// The destination of in-dialog requests: the first route, or else the remote target.
     pub fn next_hop(&self) -> SocketAddrV4 {
         let uri = self.routes.first().map_or(self.target.as_str(), String::as_str);
         if self.phase == Phase::Early { self.outbound } else { address_of(uri).unwrap_or(self.outbound) }
     }
 
-    /// A request in the dialog; all but ACK take a new CSeq.
+    /// Builds an in-dialog request. Every method except ACK increments the CSeq.
     pub fn request(&mut self, method: &str) -> Message {
         if method != "ACK" {
             self.cseq += 1;
@@ -134,7 +134,7 @@ impl Leg {
     }
 }
 
-/// The ACK of a final response that isn't 2xx: same Via, To from the response (section 17.1.1.3).
+/// The ACK for a non-2xx final response, with the response's Via and To (RFC 3261 section 17.1.1.3).
 pub fn ack_of_failure(response: &Message, uri: &str) -> Message {
     let mut ack = Message::request("ACK", uri).with("Max-Forwards", "70");
     for name in ["Via", "From", "To", "Call-ID"] {

@@ -1,7 +1,8 @@
-//! The load phones: many SIP phones in one process, for measuring Tandem beside its peers and for the end-to-end tests.
-//! They speak SIP with code of their own (never the switch's, so that a fault can't hide on both sides), send and judge
-//! RTP, and read what a process tree costs from /proc. They must never know what they call: any SIP server will do.
-//! Start reading at `calls.rs`.
+//! A SIP load generator: many phones in one process, for end-to-end tests and for benchmarks of Tandem and other
+//! servers. The phones send and measure RTP, and read the CPU and memory use of a process tree from /proc.
+//!
+//! They have their own SIP stack, so that a bug in Tandem's cannot cancel out on both sides. They must work with any
+//! SIP server. Start reading at `calls.rs`.
 
 pub mod calls;
 pub mod digest;

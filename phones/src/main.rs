@@ -1,4 +1,4 @@
-//! `tandem-phones`: the command line of the load phones. Each command prints one line of JSON.
+//! `tandem-phones`: the command line of the load generator. Each command prints one line of JSON.
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use std::io::Write as _;
@@ -9,7 +9,7 @@ use tandem_phones::register::Phones;
 use tandem_phones::{calls, measure, register};
 
 #[derive(Parser)]
-#[command(version, about = "Load phones: register, call, talk, and measure what it costs the other side")]
+#[command(version, about = "SIP load generator: registers, places calls, and measures the server's load")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -17,7 +17,7 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Register many phones at a rate
+    /// Register many phones at a fixed rate
     #[command(
         after_help = "Example: tandem-phones register --target 127.0.0.1:5060 --domain acme.example --first 1000 --count 500"
     )]
@@ -28,35 +28,35 @@ enum Command {
                             --first 1000 --count 100 --calls 100 --plateau --rtp --hold 30"
     )]
     Calls(CallArgs),
-    /// CPU seconds and memory of process trees over a time
+    /// Measure the CPU time and memory of process trees over an interval
     #[command(after_help = "Example: tandem-phones measure --pid 4711 --seconds 10")]
     Measure(MeasureArgs),
 }
 
 #[derive(Args)]
 struct PhoneArgs {
-    /// The phones' address
+    /// Local address of the phones
     #[arg(long, default_value = "127.0.0.1:0")]
     local: SocketAddrV4,
-    /// SIP servers, taken in turn
+    /// SIP server; repeat the flag to spread the phones over several
     #[arg(long, required = true)]
     target: Vec<SocketAddrV4>,
-    /// Realm and host of the addresses of record
+    /// Digest realm and domain of the addresses of record
     #[arg(long)]
     domain: String,
-    /// The first phone's number
+    /// Number of the first phone
     #[arg(long, default_value_t = 1000)]
     first: u64,
-    /// How many phones (pairs, for calls)
+    /// Number of phones (for `calls`, of pairs)
     #[arg(long, default_value_t = 100)]
     count: usize,
-    /// The environment variable that holds the password of all phones
+    /// Environment variable that holds the password of all phones
     #[arg(long, default_value = "PHONES_PASSWORD")]
     password_env: String,
-    /// Which challenge to answer
+    /// Digest algorithm; `first` answers the first supported challenge
     #[arg(long, value_enum, default_value_t = Hash::First)]
     algorithm: Hash,
-    /// Process trees to measure
+    /// Root of a process tree to measure; may be repeated
     #[arg(long = "pid")]
     pids: Vec<u32>,
 }
@@ -75,25 +75,26 @@ struct RegisterArgs {
     /// REGISTERs per second
     #[arg(long, default_value_t = 100.0)]
     rate: f64,
-    /// Measured rounds over all phones
+    /// Number of measured rounds; every phone registers once per round
     #[arg(long, default_value_t = 1)]
     rounds: u32,
-    /// Each round makes new bindings, instead of refreshing those of an unmeasured first round
+    /// Create new bindings in each round, instead of refreshing those of an unmeasured first round
     #[arg(long)]
     fresh: bool,
-    /// The first round is an avalanche: all phones at once, each until it is registered, obeying Retry-After
+    /// Start with a registration avalanche: all phones register at once and retry until they succeed, honouring
+    /// Retry-After
     #[arg(long)]
     avalanche: bool,
-    /// Seconds that an avalanche may take
+    /// Time limit of the avalanche, in seconds
     #[arg(long, default_value_t = 300)]
     patience: u64,
-    /// Use the last nonce again instead of waiting for a challenge
+    /// Reuse the last nonce instead of waiting for a challenge
     #[arg(long)]
     keep_nonce: bool,
     /// Unregister at the end
     #[arg(long)]
     unregister: bool,
-    /// Expires, seconds
+    /// Requested Expires, in seconds
     #[arg(long, default_value_t = 3600)]
     expires: u32,
 }
@@ -102,43 +103,43 @@ struct RegisterArgs {
 struct CallArgs {
     #[command(flatten)]
     phones: PhoneArgs,
-    /// SIP servers of the called phones; the callers' if left out
+    /// SIP server of the called phones; may be repeated. Default: the same as --target
     #[arg(long)]
     callee_target: Vec<SocketAddrV4>,
-    /// The first called phone's number; after the callers' if left out
+    /// Number of the first called phone. Default: the number after the last caller's
     #[arg(long)]
     callee_first: Option<u64>,
-    /// Calls in all (with --plateau: at once)
+    /// Total number of calls (with --plateau: concurrent calls)
     #[arg(long, default_value_t = 100)]
     calls: usize,
     /// New calls per second
     #[arg(long, default_value_t = 20.0)]
     rate: f64,
-    /// Seconds that a call, or the plateau, is held
+    /// Duration of each call, or of the plateau, in seconds
     #[arg(long, default_value_t = 5.0)]
     hold: f64,
-    /// All up, hold and measure, all down
+    /// Set up all calls, hold them while measuring, then end them all
     #[arg(long)]
     plateau: bool,
-    /// With sound
+    /// Send and receive RTP
     #[arg(long)]
     rtp: bool,
-    /// The callers are browsers to the switch: ICE and DTLS-SRTP (with --rtp)
+    /// Callers use WebRTC: ICE and DTLS-SRTP (requires --rtp)
     #[arg(long, requires = "rtp")]
     browsers: bool,
-    /// First port of the phones' sound
+    /// First RTP port of the phones
     #[arg(long, default_value_t = 30_000)]
     rtp_port: u16,
-    /// Milliseconds that the called phone rings
+    /// Ring time before the called phone answers, in milliseconds
     #[arg(long, default_value_t = 0)]
     ring_ms: u64,
-    /// Who ends the calls
+    /// Side that sends BYE; `both` alternates
     #[arg(long, value_enum, default_value_t = EndsArg::Both)]
     ends: EndsArg,
-    /// The called phones are registered already, at --local
+    /// Do not register the called phones: they are already registered at --local
     #[arg(long)]
     no_register: bool,
-    /// Seconds to wait for an answer
+    /// Timeout for a final response, in seconds
     #[arg(long, default_value_t = 32.0)]
     patience: f64,
 }
@@ -152,10 +153,10 @@ enum EndsArg {
 
 #[derive(Args)]
 struct MeasureArgs {
-    /// Process trees to measure
+    /// Root of a process tree to measure; may be repeated
     #[arg(long = "pid", required = true)]
     pids: Vec<u32>,
-    /// How long
+    /// Length of the interval, in seconds
     #[arg(long, default_value_t = 10.0)]
     seconds: f64,
 }

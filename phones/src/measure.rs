@@ -1,4 +1,4 @@
-//! What a process tree costs, from /proc: CPU seconds and resident memory of a process and all its descendants.
+//! Reads the CPU time and resident memory of a process and all its descendants from /proc.
 
 use std::collections::HashMap;
 use std::fs;
@@ -6,9 +6,9 @@ use std::fs;
 /// CPU and memory of some process trees at one instant.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Usage {
-    /// User and system time of every process now in the trees, with that of children already waited for, seconds.
+    /// User and system time of all processes in the trees, including reaped children, in seconds.
     pub cpu_s: f64,
-    /// Resident memory, kilobytes.
+    /// Resident memory in kilobytes.
     pub rss_kb: u64,
 }
 
@@ -51,7 +51,8 @@ fn processes() -> HashMap<u32, Process> {
         .collect()
 }
 
-/// Reads /proc/PID/stat (proc(5)): fields 4 ppid, 14 to 17 the times, 24 resident pages. The name may hold anything.
+/// Parses /proc/PID/stat (proc(5)): field 4 is the parent, 14 to 17 are CPU times, and 24 is resident pages. The
+/// process name can contain any character.
 fn process(stat: &str) -> Option<Process> {
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let number = |field: usize| -> Option<u64> { fields.get(field - 3)?.parse().ok() };

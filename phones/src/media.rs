@@ -1,6 +1,8 @@
-//! The phones' sound: one UDP socket per phone, 20 ms G.711 packets that carry their sending time and number, and a
-//! receiver that measures loss, delay and gaps. One thread sends on a 1 ms clock, one receives; nothing is shared but
-//! atomics, and both ends of every stream are in this process, so that the clock is the same.
+//! The phones' RTP. Each phone has a UDP socket and sends 20 ms G.711 packets that carry a send time and a counter. The
+//! receiver measures loss, delay and gaps.
+//!
+//! One thread sends on a 1 ms clock and one receives. Except for SRTP keys, they share only atomics. Both ends of every
+//! stream are in this process, so they use the same clock.
 
 pub mod browser;
 mod receive;
@@ -20,25 +22,25 @@ use tandem_media::srtp::Srtp;
 const PACKET_MS: usize = 20;
 const HEADER: usize = 12;
 const PACKET: usize = HEADER + 160;
-/// By which a packet is longer that is encrypted.
+/// The most bytes that SRTP adds to a packet.
 const SEAL: usize = 16;
 
-/// One phone's socket.
+/// One phone's RTP socket.
 pub(crate) struct Side {
     socket: UdpSocket,
     address: SocketAddrV4,
-    /// Where to send: IPv4 address and port, 0 for nowhere.
+    /// The destination's IPv4 address and port, packed. 0 means that the phone does not send.
     to: AtomicU64,
-    /// Set at the begin of a call, so that the silence since the last one is no gap.
+    /// Set when a call starts, so that the time since the previous call does not count as a gap.
     fresh: AtomicBool,
-    /// When it heard something last, or began to talk: nanoseconds since the base.
+    /// When the phone last received a packet or started to send, in nanoseconds since the base time.
     heard_at: AtomicU64,
-    /// It is a browser, and says nothing in clear.
+    /// The phone uses WebRTC and never sends unencrypted RTP.
     is_browser: AtomicBool,
     keys: Mutex<Option<Srtp>>,
 }
 
-/// What was heard since the last reset.
+/// Receive statistics since the last reset.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
     /// Packets received.
@@ -47,20 +49,20 @@ pub struct Report {
     pub lost: u64,
     /// Packets received twice or out of order.
     pub late: u64,
-    /// Datagrams that are not ours.
+    /// Datagrams that no load phone sent.
     pub foreign: u64,
-    /// Phones that should hear something and heard nothing.
+    /// Phones that are in a call and received nothing.
     pub silent: u64,
     /// Phones with a gap above 100 ms.
     pub gaps_100_ms: u64,
-    /// One way, from the send call to the receive call.
+    /// One-way delay, from the send system call to the receive system call.
     pub delay: Histogram,
     /// The longest gap of each phone.
     pub gap: Histogram,
 }
 
 impl Report {
-    /// As JSON.
+    /// The report as JSON.
     pub fn json(&self) -> serde_json::Value {
         serde_json::json!({
             "received": self.received, "lost": self.lost, "late": self.late, "foreign": self.foreign,
@@ -75,7 +77,7 @@ pub(crate) enum Command {
     Report(mpsc::Sender<Report>),
 }
 
-/// All sockets and both threads.
+/// All RTP sockets and their threads.
 pub struct Media {
     sides: Arc<Vec<Side>>,
     commands: mpsc::Sender<Command>,
@@ -90,7 +92,7 @@ impl Media {
     /// Opens `count` sockets at `ip`, on even ports from `port`, and starts the threads.
     ///
     /// # Errors
-    /// When there are not enough free ports, or no epoll.
+    /// Fails if there are not enough free ports, or if epoll is unavailable.
     pub fn open(ip: Ipv4Addr, port: u16, count: usize, watch: Option<Watch>) -> io::Result<Media> {
         let mut sides = Vec::with_capacity(count);
         for port in (port..u16::MAX).step_by(2) {
@@ -131,12 +133,12 @@ impl Media {
         Ok(Media { sides, commands, news, base, watch, stop, threads })
     }
 
-    /// The address of a phone's socket, for its session description.
+    /// The address of a phone's socket, for its SDP.
     pub fn address(&self, side: usize) -> Option<SocketAddrV4> {
         Some(self.sides.get(side)?.address)
     }
 
-    /// A phone is a browser, and the switch has said where it is. It talks once they have agreed on keys.
+    /// Starts ICE and DTLS for a WebRTC phone. The phone sends media once the handshake has produced keys.
     pub fn meet(&self, index: usize, way: Way) {
         if let Some(side) = self.sides.get(index) {
             side.is_browser.store(true, Ordering::Relaxed);
@@ -144,7 +146,7 @@ impl Media {
         }
     }
 
-    /// A phone starts to talk to this address, or `None`: falls silent.
+    /// Sets the destination of a phone's RTP. `None` stops sending.
     pub fn talk(&self, index: usize, to: Option<SocketAddrV4>) {
         let Some(side) = self.sides.get(index) else { return };
         let packed = to.map_or(0, |to| (u64::from(u32::from(*to.ip())) << 16) | u64::from(to.port()));
@@ -159,7 +161,7 @@ impl Media {
         }
     }
 
-    /// How many of the phones that should hear something now do.
+    /// The number of phones that are in a call and currently receive audio.
     pub fn audible(&self) -> usize {
         let now = nanos(self.base);
         let talking = self.sides.iter().filter(|side| side.to.load(Ordering::Relaxed) != 0);
@@ -169,12 +171,12 @@ impl Media {
         talking.filter(heard).count()
     }
 
-    /// Forgets what was heard.
+    /// Resets the receive statistics.
     pub fn reset(&self) {
         let _ = self.commands.send(Command::Reset);
     }
 
-    /// What was heard since the reset.
+    /// The receive statistics since the last reset.
     pub fn report(&self) -> Report {
         let (reply, report) = mpsc::channel();
         let _ = self.commands.send(Command::Report(reply));
@@ -191,10 +193,10 @@ impl Drop for Media {
     }
 }
 
-/// Runs of one process have numbers, so that a phone knows a stranger's packet even if that is of another run.
+/// Numbers the runs in this process, so that a phone recognises a misrouted packet from another run too.
 static RUNS: AtomicU32 = AtomicU32::new(0);
 
-/// Which phone of which run.
+/// The sender ID, which identifies the run and the phone.
 fn sender(run: u32, side: usize) -> u32 {
     (run << 16) | (u32::try_from(side).unwrap_or(u32::MAX) & 0xffff)
 }
@@ -203,7 +205,7 @@ fn nanos(base: Instant) -> u64 {
     u64::try_from(base.elapsed().as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// Each millisecond the next twentieth of the phones sends its packet.
+/// The send loop. Each millisecond, one twentieth of the phones send a packet.
 fn send(sides: &[Side], stop: &AtomicBool, base: Instant, run: u32) {
     let mut counters = vec![0_u32; sides.len()];
     let mut tick = 0_usize;
@@ -245,7 +247,8 @@ fn low_16(value: u64) -> u16 {
     value as u16
 }
 
-/// RTP header (RFC 3550 section 5.1, PCMU), then time, phone and number; the rest is silence.
+/// Builds a PCMU packet (RFC 3550 section 5.1). The payload has the send time, the sender ID and the counter, followed
+/// by silence.
 fn packet(sender: u32, counter: u32, base: Instant) -> [u8; PACKET] {
     let now = nanos(base);
     let mut bytes = [0xff_u8; PACKET];

@@ -1,5 +1,5 @@
-//! A SIP message as the load phones see it: start line, headers in order, body. Plain strings, written apart from the
-//! switch's own scanner so that the two can't share a fault. Tolerant of what it reads, strict in what it writes.
+//! The load phones' SIP message: a start line, ordered headers and a body, as plain strings. It is independent of
+//! Tandem's parser, so that the two cannot share a bug. It parses leniently and writes strictly.
 
 use std::fmt::Write as _;
 
@@ -8,9 +8,9 @@ use std::fmt::Write as _;
 pub struct Message {
     /// The request line or status line, without its line end.
     pub start: String,
-    /// Name and value, in the order of the wire, names as they came.
+    /// Names and values in wire order. Names are kept as received.
     pub headers: Vec<(String, String)>,
-    /// Session description or other content.
+    /// The SDP or other body.
     pub body: String,
 }
 
@@ -33,7 +33,7 @@ impl Message {
         Message { start: format!("{method} {uri} SIP/2.0"), ..Message::default() }
     }
 
-    /// A response that copies what RFC 3261 section 8.2.6 says; `tag` is added to To when it has none.
+    /// Builds a response with the headers that RFC 3261 section 8.2.6 requires. Adds `tag` to To if it has none.
     pub fn response(request: &Message, status: u16, reason: &str, tag: &str) -> Self {
         let mut response = Message { start: format!("SIP/2.0 {status} {reason}"), ..Message::default() };
         for (name, value) in &request.headers {
@@ -49,7 +49,7 @@ impl Message {
         response
     }
 
-    /// Reads one datagram; `None` when it is not SIP.
+    /// Parses a datagram. Returns `None` if it is not SIP.
     pub fn parse(datagram: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(datagram).ok()?;
         let (head, body) = text.split_once("\r\n\r\n").unwrap_or((text, ""));
@@ -86,7 +86,7 @@ impl Message {
         self
     }
 
-    /// The same message with a session description.
+    /// The same message with an SDP body.
     #[must_use]
     pub fn with_sdp(mut self, sdp: &str) -> Self {
         if !sdp.is_empty() {
@@ -101,7 +101,7 @@ impl Message {
         self.headers.iter().find(|(n, _)| full_name(n).eq_ignore_ascii_case(name)).map(|(_, v)| v.as_str())
     }
 
-    /// Every value of a header, lines with several not split.
+    /// Every line of a header. Comma-separated values are not split.
     pub fn all<'a, 'n>(&'a self, name: &'n str) -> impl Iterator<Item = &'a str> + use<'a, 'n> {
         self.headers
             .iter()
@@ -180,7 +180,7 @@ pub fn user_of(uri: &str) -> &str {
     rest.split_once('@').map_or("", |(user, _)| user)
 }
 
-/// Host and port of a URI; 5060 when it names none, `None` when the host is not an IPv4 address.
+/// The host and port of a URI. The default port is 5060. Returns `None` if the host is not an IPv4 address.
 pub fn address_of(uri: &str) -> Option<std::net::SocketAddrV4> {
     let uri = uri_of(uri);
     let rest = uri.split_once(':').map_or(uri, |(_, rest)| rest);
@@ -208,7 +208,7 @@ pub fn tag_of(value: &str) -> Option<&str> {
     }
 }
 
-/// A session description that offers or answers G.711 at this address.
+/// An SDP offer or answer for G.711 at this address.
 pub fn audio_sdp(address: std::net::SocketAddrV4, version: u32, direction: &str) -> String {
     let (ip, port) = (address.ip(), address.port());
     format!(
@@ -218,7 +218,7 @@ pub fn audio_sdp(address: std::net::SocketAddrV4, version: u32, direction: &str)
     )
 }
 
-/// Where a session description wants its audio.
+/// The audio address of an SDP.
 pub fn audio_address(sdp: &str) -> Option<std::net::SocketAddrV4> {
     let mut ip = None;
     let mut port = None;

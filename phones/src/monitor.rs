@@ -1,80 +1,83 @@
-//! What a run of calls shows to who watches it while it goes on: how many calls are up and how many phones hear
-//! something, every tenth of a second; each SIP message that reached a phone, sent again or not; each call from its begin
-//! to its end; each silence of a phone that should hear something.
+//! Records a call run while it is in progress:
 //!
-//! All times are milliseconds since the watch began. Nothing is forgotten: a watch is for runs of minutes.
+//! - every 100 ms, the number of connected calls and of phones that receive audio;
+//! - each SIP message that a phone receives, including retransmissions;
+//! - each call from start to end;
+//! - each audio gap.
+//!
+//! All times are milliseconds since the monitor started. Nothing is discarded, so a monitor suits runs of minutes.
 
 use crate::message::{Message, audio_address};
 use std::net::SocketAddrV4;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-/// How often calls and phones are counted.
+/// The sampling interval.
 const SAMPLE_MS: u64 = 100;
-/// A phone that heard nothing for so long is not counted as one that hears something.
+/// A phone that has received no RTP for this long does not count as receiving audio.
 pub(crate) const AUDIBLE_MS: u64 = 150;
-/// A phone that hears nothing for longer, with a packet due every 20 ms, has a silence.
+/// A longer time without RTP is recorded as a silence. A packet is due every 20 ms.
 const SILENCE_MS: u64 = 30;
 
-/// A handle; clones show the same.
+/// A handle to the observations. Clones share them.
 #[derive(Debug, Clone)]
 pub struct Watch {
     began: Instant,
     seen: Arc<Mutex<Seen>>,
 }
 
-/// What was seen so far.
+/// Everything recorded so far.
 #[derive(Debug, Clone, Default)]
 pub struct Seen {
-    /// The counts, in order of time.
+    /// The samples in time order.
     pub samples: Vec<Sample>,
-    /// The messages, in order of time.
+    /// The received messages in time order.
     pub heard: Vec<Heard>,
-    /// The calls, in order of their begin.
+    /// The calls, ordered by start.
     pub calls: Vec<Call>,
-    /// The silences, in order of their end.
+    /// The silences, ordered by end.
     pub silences: Vec<Silence>,
-    /// Packets of sound that a phone got which were not of its own call's other side.
+    /// RTP packets that a phone received from a sender other than its peer in the call.
     pub crossed: u64,
 }
 
-/// One count.
+/// The counts at one instant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sample {
-    /// When.
+    /// The time of the sample.
     pub at_ms: u64,
     /// Calls that are answered on both sides.
     pub up: usize,
-    /// Phones that should hear something and do.
+    /// Phones that are in a call and receive audio.
     pub audible: usize,
 }
 
-/// One message that reached a phone.
+/// A SIP message that a phone received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Heard {
-    /// When.
+    /// The time of arrival.
     pub at_ms: u64,
-    /// Who sent the packet.
+    /// The source address.
     pub from: SocketAddrV4,
-    /// Its dialog's Call-ID.
+    /// The Call-ID.
     pub call_id: String,
     /// Request or response.
     pub kind: Kind,
-    /// The number in its CSeq.
+    /// The CSeq number.
     pub cseq: u32,
-    /// The method in its CSeq.
+    /// The CSeq method.
     pub method: String,
-    /// Where its session description wants the sound.
+    /// The audio address in the SDP.
     pub media: Option<SocketAddrV4>,
-    /// Whether it says when to come again.
+    /// Whether the message has a Retry-After header.
     pub retry_after: bool,
-    /// The host in its From.
+    /// The host in From.
     pub from_host: String,
-    /// The user parts of its From and To.
+    /// The user parts of From and To.
     pub parties: (String, String),
 }
 
-/// What kind of message.
+/// The kind of a SIP message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// A request; its method is the one in CSeq.
@@ -86,7 +89,7 @@ pub enum Kind {
 /// One call, as both its phones saw it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Call {
-    /// Which pair of phones.
+    /// The index of the pair of phones.
     pub pair: usize,
     /// The caller's number.
     pub from: String,
@@ -96,62 +99,62 @@ pub struct Call {
     pub domain: String,
     /// The Call-ID of the caller's dialog.
     pub caller_id: String,
-    /// The Call-ID of the called phone's dialog, once it was called.
+    /// The Call-ID of the callee's dialog, once the callee has received the INVITE.
     pub callee_id: Option<String>,
-    /// When the caller had its 200.
+    /// When the caller received the 200 OK.
     pub answered_ms: Option<u64>,
     /// When a phone hung up.
     pub hung_up_ms: Option<u64>,
-    /// When both sides were over.
+    /// When both legs had ended.
     pub ended_ms: Option<u64>,
-    /// Why it failed, or was ended by the switch; `None` if it went as the phones wanted.
+    /// Why the call failed or the server ended it. `None` for a normal call.
     pub failure: Option<String>,
 }
 
-/// A phone that should hear something and did not.
+/// An audio gap: a phone in a call received no RTP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Silence {
-    /// Which pair of phones.
+    /// The index of the pair of phones.
     pub pair: usize,
-    /// Whether it is the caller who heard nothing.
+    /// Whether the gap was at the caller.
     pub caller: bool,
-    /// The last that it heard before.
+    /// The time of the last packet before the gap.
     pub from_ms: u64,
-    /// The first that it heard after, or the end of its call.
+    /// The time of the first packet after the gap, or the end of the call.
     pub until_ms: u64,
 }
 
 impl Heard {
-    /// Whether it belongs to a dialog of this call.
+    /// Whether the message belongs to a dialog of this call.
     pub fn is_of(&self, call: &Call) -> bool {
         self.call_id == call.caller_id || Some(&self.call_id) == call.callee_id.as_ref()
     }
 }
 
 impl Silence {
-    /// How long it was.
+    /// The duration of the gap.
     pub fn length_ms(&self) -> u64 {
         self.until_ms.saturating_sub(self.from_ms)
     }
 }
 
 impl Watch {
-    /// Begins to watch; all watches of one instant have the same times.
+    /// Creates a monitor. Monitors with the same `began` have comparable times.
     pub fn since(began: Instant) -> Watch {
         Watch { began, seen: Arc::default() }
     }
 
-    /// The watch's own time.
+    /// The time since the monitor started.
     pub fn now_ms(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// What was seen so far.
+    /// A copy of everything recorded so far.
     pub fn seen(&self) -> Seen {
         self.lock().clone()
     }
 
-    /// The last count.
+    /// The latest sample.
     pub fn last(&self) -> Option<Sample> {
         self.lock().samples.last().copied()
     }
@@ -187,12 +190,12 @@ impl Watch {
         self.lock().crossed += 1;
     }
 
-    /// A call begins.
+    /// Records the start of a call.
     pub(crate) fn begun(&self, call: Call) {
         self.lock().calls.push(call);
     }
 
-    /// Something becomes known of a pair's present call.
+    /// Updates the current call of a pair.
     pub(crate) fn note(&self, pair: usize, note: impl FnOnce(&mut Call, u64)) {
         let now = self.now_ms();
         let mut seen = self.lock();

@@ -1,4 +1,5 @@
-//! `tandem-phones register`: many phones register with digest, at a rate or all at once, as new bindings or refreshes.
+//! `tandem-phones register`: many phones register with digest authentication, at a fixed rate or all at once. They
+//! create new bindings or refresh existing ones.
 
 mod avalanche;
 
@@ -12,22 +13,22 @@ use std::io;
 use std::net::SocketAddrV4;
 use std::time::{Duration, Instant};
 
-/// Who the phones are and where they register.
+/// A range of phones and their registrars.
 #[derive(Debug, Clone)]
 pub struct Phones {
-    /// The phones' own address.
+    /// The phones' local address.
     pub local: SocketAddrV4,
     /// The SIP servers; phone `n` uses `targets[n % len]`.
     pub targets: Vec<SocketAddrV4>,
     /// The digest realm and the host of the addresses of record.
     pub domain: String,
-    /// The number of phone 0; the others follow.
+    /// The number of phone 0. The other phones have consecutive numbers.
     pub first: u64,
-    /// How many.
+    /// The number of phones.
     pub count: usize,
-    /// The password of all.
+    /// The password of all phones.
     pub password: String,
-    /// Which challenge they answer.
+    /// The digest algorithm to use.
     pub algorithm: Algorithm,
 }
 
@@ -48,24 +49,24 @@ impl Phones {
     }
 }
 
-/// One measured run.
+/// The settings of a run.
 #[derive(Debug, Clone)]
 pub struct Options {
     /// The phones.
     pub phones: Phones,
-    /// REGISTERs begun per second.
+    /// Registrations started per second.
     pub rate: f64,
-    /// Measured rounds over all phones.
+    /// The number of measured rounds. Every phone registers once per round.
     pub rounds: u32,
-    /// Each round makes new bindings; otherwise an unmeasured first round makes them and the measured ones refresh.
+    /// Each round creates new bindings. Otherwise an unmeasured first round creates them and the others refresh them.
     pub fresh: bool,
-    /// The first round is an avalanche: all at once, until all are registered or this is over.
+    /// If set, the first round is an avalanche with this time limit: all phones register at once.
     pub avalanche: Option<Duration>,
-    /// Answer the last nonce at once in later rounds instead of waiting for a challenge.
+    /// Later rounds reuse the last nonce instead of waiting for a challenge.
     pub keep_nonce: bool,
-    /// Unregister everything at the end, unmeasured.
+    /// Unregisters all phones at the end, outside the measurement.
     pub unregister: bool,
-    /// The Expires asked for, seconds.
+    /// The requested Expires in seconds.
     pub expires: u32,
     /// The process trees whose CPU and memory are measured.
     pub pids: Vec<u32>,
@@ -77,7 +78,7 @@ struct Phone {
     tag: String,
     cseq: u32,
     challenge: Option<Challenge>,
-    /// Challenges answered in this attempt; a stale nonce may cost a second.
+    /// The number of challenges answered in this attempt. A stale nonce can cause a second challenge.
     challenges: u32,
     begun: Option<Instant>,
 }
@@ -91,10 +92,10 @@ struct Run<'a> {
     failures: BTreeMap<String, u64>,
 }
 
-/// Runs it and gives one JSON object.
+/// Runs the registrations and returns the results as one JSON object.
 ///
 /// # Errors
-/// When the local address can't be bound.
+/// Fails if the local address cannot be bound.
 pub fn run(options: &Options) -> io::Result<serde_json::Value> {
     let mut run = Run {
         options,
@@ -153,7 +154,7 @@ fn nanos(since: Instant) -> u64 {
 }
 
 impl Run<'_> {
-    /// Every phone registers once; ends when all have their answer.
+    /// Registers every phone once, and waits for all final responses.
     fn round(&mut self, contact: u32, expires: u32) {
         let began = Instant::now();
         let mut begun = 0;
@@ -230,7 +231,7 @@ impl Run<'_> {
         }
     }
 
-    /// The server asks whether a phone is there, or wants to call it.
+    /// Answers any request from the server, such as an OPTIONS ping, with 200 OK.
     fn requested(&mut self, message: &Message, from: SocketAddrV4) {
         let response = Message::response(message, 200, "OK", "phones");
         self.endpoint.respond(message, &response, from);

@@ -1,5 +1,5 @@
-//! One phone with a voice, for demos: it registers, is called, calls somebody, and says the same over and over. Its calls go on when their
-//! node is lost, as those of any phone: a re-INVITE tells it where to.
+//! A single phone for demos. It registers, places and answers calls, and plays an audio clip in a loop. Like any phone,
+//! it follows the re-INVITE that moves its call after a node fails.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
@@ -14,30 +14,30 @@ use crate::endpoint::{Endpoint, Event};
 use crate::leg::{Leg, Phase, ack_of_failure};
 use crate::message::{Message, audio_address, audio_sdp, tag_of};
 
-/// Samples of a packet, at 8 kHz.
+/// Samples per packet at 8 kHz.
 const PACKET: usize = 160;
 const PACKET_MS: u64 = 20;
-/// It registers anew so often, for three times as long.
+/// The registration refresh interval. Expires is three times as long.
 const REGISTER: Duration = Duration::from_secs(20);
 
-/// Who it is, and where it stands.
+/// The phone's account and addresses.
 #[derive(Debug, Clone)]
 pub struct Colleague {
-    /// Its extension.
+    /// The extension.
     pub number: String,
-    /// Its tenant's domain.
+    /// The tenant's domain.
     pub domain: String,
-    /// Its password.
+    /// The SIP password.
     pub password: String,
-    /// The address of its own.
+    /// The phone's local address.
     pub host: Ipv4Addr,
-    /// The nodes. The next one takes it when one does not answer.
+    /// The SIP servers. The phone tries the next one when a registration fails.
     pub servers: Vec<SocketAddrV4>,
-    /// What it says: G.711 mu-law.
+    /// The audio to play, in G.711 mu-law.
     pub voice: Arc<[u8]>,
 }
 
-/// A colleague at work; gone when dropped.
+/// A running phone. Dropping the handle stops it.
 pub struct AtWork {
     calls: Sender<String>,
     stop: Arc<AtomicBool>,
@@ -45,10 +45,10 @@ pub struct AtWork {
 }
 
 impl Colleague {
-    /// Begins.
+    /// Starts the phone on its own thread.
     ///
     /// # Errors
-    /// When its address can't be bound.
+    /// Fails if the local address cannot be bound.
     pub fn start(self) -> io::Result<AtWork> {
         let endpoint = Endpoint::bind(SocketAddrV4::new(self.host, 0))?;
         let sound = UdpSocket::bind(SocketAddrV4::new(self.host, 0))?;
@@ -63,9 +63,9 @@ impl Colleague {
 }
 
 impl AtWork {
-    /// Calls this extension, unless it talks.
+    /// Calls this extension, unless the phone is already in a call.
     pub fn call(&self, number: &str) {
-        // A phone that is gone calls nobody.
+        // The send fails only if the phone has stopped.
         let _ = self.calls.send(number.to_owned());
     }
 }
@@ -83,7 +83,7 @@ enum Due {
     Register,
 }
 
-/// Requests outside a call, and those of one.
+/// The transaction owners: REGISTER requests, and requests in the call.
 const REGISTRATION: usize = 0;
 const CALL: usize = 1;
 
@@ -158,7 +158,7 @@ impl Phone {
         self.ask("INVITE");
     }
 
-    /// Asks something in the call, with a proof once that was wanted.
+    /// Sends a request in the call's dialog. Adds credentials if the leg has been challenged.
     fn ask(&mut self, method: &str) {
         let (who, contact, sdp) = (self.credentials(), self.contact(), self.sdp());
         let Some(leg) = &mut self.leg else { return };
@@ -211,7 +211,7 @@ impl Phone {
                 self.register();
             }
             Some(200..) => {
-                // A nonce is good for a while alone.
+                // A nonce expires, so the next refresh waits for a new challenge.
                 self.proof = None;
                 self.server += usize::from(answer.status() != Some(200));
                 self.endpoint.after(REGISTER, Due::Register);
@@ -250,7 +250,7 @@ impl Phone {
         }
     }
 
-    /// Its 200 came again: our ACK was lost.
+    /// The peer retransmitted its 200 OK, so the ACK was lost.
     fn acknowledge_again(&mut self) {
         if let Some((ack, to)) = self.leg.as_ref().and_then(|leg| leg.ack.clone()) {
             self.endpoint.send_raw(&ack, to);
@@ -297,7 +297,7 @@ impl Phone {
     }
 }
 
-/// What it says: a packet every 20 ms to whoever hears it.
+/// Sends the audio clip, one RTP packet every 20 ms.
 #[derive(Default)]
 struct Talk {
     to: Option<SocketAddrV4>,
@@ -318,11 +318,11 @@ impl Talk {
             let sequence = u16::try_from(self.sent & 0xffff).unwrap_or(0);
             let header = [0x80, 0].into_iter().chain(sequence.to_be_bytes());
             let header = header.chain((self.sent.wrapping_mul(160)).to_be_bytes()).chain(*b"demo");
-            // What is lost is silence.
+            // A failed send is only a lost packet.
             let _ = sound.send_to(&header.chain(said.copied()).collect::<Vec<u8>>(), to);
             self.sent += 1;
         }
-        // Nobody listens; the kernel's buffer is to stay empty.
+        // Discard received RTP to keep the socket's buffer empty.
         while sound.recv(&mut [0; 2048]).is_ok() {}
     }
 }

@@ -1,4 +1,4 @@
-//! Accounts, prices, invoices, and why a call costs what it does.
+//! The billing commands: accounts, rate decks, invoices, fraud blocks and `explain`.
 
 use std::path::PathBuf;
 
@@ -9,45 +9,46 @@ use super::Remote;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccountCommand {
-    /// The tenant has paid
+    /// Add a payment to a tenant's balance
     #[command(after_help = "Example:\n  tandem account top-up acme 25.00 --reason 'transfer 4711'")]
     TopUp(EntryArgs),
-    /// Give money back
+    /// Credit a refund to a tenant's balance
     #[command(
-        after_help = "Example:\n  tandem account refund acme 0.40 --reason 'one-way sound' --cdr 0123456789abcdef0123456789abcdef-1"
+        after_help = "Example:\n  tandem account refund acme 0.40 --reason 'one-way audio' --cdr 0123456789abcdef0123456789abcdef-1"
     )]
     Refund(EntryArgs),
-    /// Put a balance right, upwards or downwards
+    /// Correct a tenant's balance by a positive or negative amount
     #[command(after_help = "Example:\n  tandem account adjust acme -3.50 --reason 'entered twice'")]
     Adjust(EntryArgs),
-    /// Rate calls by the present price lists, where they were charged by wrong ones
+    /// Re-rate past calls with the current rate decks, and correct the balance
     #[command(
-        after_help = "Example:\n  tandem account rerate acme --since 2026-12-01 --reason 'list of November' --dry-run"
+        after_help = "Example:\n  tandem account rerate acme --since 2026-12-01 --reason 'wrong rate deck' --dry-run"
     )]
     Rerate {
-        /// Whose calls
+        /// The tenant whose calls are re-rated
         tenant: String,
-        /// Those that began then or later: a day, a time, or a span back from now such as 24h
+        /// Re-rate calls that started at or after this time: an RFC 3339 time, a date (UTC), or a duration before now,
+        /// such as 24h
         #[arg(long, value_name = "TIME")]
         since: String,
-        /// And before this
+        /// Re-rate calls that started before this time; same formats as --since
         #[arg(long, value_name = "TIME")]
         until: Option<String>,
-        /// Why: it stands in the ledger for ever
+        /// The reason, which is stored permanently in the ledger
         #[arg(long, value_name = "TEXT")]
         reason: String,
-        /// Only say what would change
+        /// Print the changes without making them
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
         remote: Remote,
     },
-    /// What changed the balance, newest first
+    /// List a tenant's ledger entries, newest first
     #[command(after_help = "Example:\n  tandem account ledger acme --last 20")]
     Ledger {
-        /// Whose
+        /// The tenant that owns the account
         tenant: String,
-        /// So many entries at most
+        /// The maximum number of entries
         #[arg(long, value_name = "COUNT", default_value_t = 100)]
         last: usize,
         #[command(flatten)]
@@ -57,15 +58,15 @@ pub(crate) enum AccountCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct EntryArgs {
-    /// Whose
+    /// The tenant that owns the account
     pub(crate) tenant: String,
-    /// In the tenant's currency, with six decimal places at most
+    /// The amount in the tenant's currency, with at most six decimal places
     #[arg(allow_negative_numbers = true)]
     pub(crate) amount: Money,
-    /// Why: it stands in the ledger for ever
+    /// The reason, which is stored permanently in the ledger
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: String,
-    /// The CDR that it is about
+    /// The ID of the CDR that the entry refers to
     #[arg(long, value_name = "ID")]
     pub(crate) cdr: Option<String>,
     #[command(flatten)]
@@ -74,27 +75,28 @@ pub(crate) struct EntryArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RatesCommand {
-    /// Read a price list in CSV, with any columns in any order: all of its rows, or none
+    /// Import a CSV file as a new version of a rate deck. Columns may be in any order. An invalid row rejects the whole
+    /// file
     #[command(
         after_help = "Example:\n  tandem rates import january.csv --deck carrier-a --map per_minute='Rate USD' --since 2027-01-01T00:00:00Z"
     )]
     Import(ImportArgs),
-    /// What was imported into a rate deck, and what of it counts now
+    /// List a rate deck's imported versions and show which is in force
     #[command(after_help = "Example:\n  tandem rates versions --deck carrier-a")]
     Versions {
-        /// Which
+        /// The rate deck's name
         #[arg(long)]
         deck: String,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Take a version back: the one before it counts again
+    /// Withdraw a version, so that the previous one applies again
     #[command(after_help = "Example:\n  tandem rates rollback --deck carrier-a")]
     Rollback {
-        /// Of which rate deck
+        /// The rate deck's name
         #[arg(long)]
         deck: String,
-        /// From `tandem rates versions`; the one that counts now, if left out
+        /// The version, from `tandem rates versions`. If omitted, the version in force
         #[arg(long)]
         version: Option<String>,
         #[command(flatten)]
@@ -104,20 +106,20 @@ pub(crate) enum RatesCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
-    /// The price list
+    /// The CSV file with the rates
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
-    /// Into which rate deck
+    /// The rate deck to import into
     #[arg(long)]
     pub(crate) deck: String,
-    /// Which column means what, where its name doesn't tell: prefix, country_code, area_code, per_minute, connect, increments,
-    /// first_s, next_s, minimum, off_peak, class, currency, or ignore
+    /// Map a field to a column whose header is not recognised; may be repeated. Fields: prefix, country_code,
+    /// area_code, per_minute, connect, increments, first_s, next_s, minimum, off_peak, class, currency, ignore
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
-    /// From when on it counts (RFC 3339); at once, if left out
+    /// The time at which the rates take effect (RFC 3339). If omitted, immediately
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
-    /// Only show what would become dearer, cheaper, new, or end
+    /// Show the new, removed, dearer and cheaper prefixes without importing
     #[arg(long)]
     pub(crate) dry_run: bool,
     #[command(flatten)]
@@ -126,12 +128,12 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InvoiceCommand {
-    /// What stands on it, or its PDF
+    /// Show an invoice's line items, or download its PDF
     #[command(after_help = "Example:\n  tandem invoice show 17 --pdf invoice.pdf")]
     Show {
-        /// From `tandem invoices`
+        /// The invoice number, from `tandem invoices`
         number: String,
-        /// Write it as PDF into this file
+        /// Write the PDF to this file
         #[arg(long, value_name = "FILE")]
         pdf: Option<PathBuf>,
         #[command(flatten)]
@@ -141,16 +143,16 @@ pub(crate) enum InvoiceCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ExplainCommand {
-    /// A call by an extension
+    /// Show each routing and rating step for a call from an extension
     #[command(after_help = "Example:\n  tandem explain call --tenant acme --from 101 --to 02079460123")]
     Call {
-        /// Whose
+        /// The caller's tenant
         #[arg(long)]
         tenant: String,
-        /// The extension that calls
+        /// The calling extension
         #[arg(long)]
         from: String,
-        /// What it dials
+        /// The number as dialled
         #[arg(long)]
         to: String,
         #[command(flatten)]
@@ -160,21 +162,21 @@ pub(crate) enum ExplainCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BlocksCommand {
-    /// All of them, and why
+    /// List blocked extensions and the reason for each block
     #[command(after_help = "Example:\n  tandem blocks list --tenant acme")]
     List {
-        /// Of this tenant only
+        /// Show only this tenant's extensions
         #[arg(long)]
         tenant: Option<String>,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Let an extension call outside again; give it a new password first, if it was stolen
+    /// Allow an extension to make outbound calls again. If its password was stolen, change that first
     #[command(after_help = "Example:\n  tandem blocks lift acme 101")]
     Lift {
-        /// Whose
+        /// The extension's tenant
         tenant: String,
-        /// Which
+        /// The extension's number
         extension: String,
         #[command(flatten)]
         remote: Remote,

@@ -1,4 +1,4 @@
-//! The cluster and its nodes.
+//! The `tandem node` and `tandem cluster` commands.
 
 use std::path::PathBuf;
 
@@ -8,39 +8,41 @@ use super::{Format, Remote, RoleArg};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
-    /// Run the node in the foreground; Ctrl-C or SIGTERM hands its calls over and stops it, a second one stops it at once
+    /// Run a node in the foreground. Ctrl-C or SIGTERM hands its calls over and stops it; a second signal stops it
+    /// immediately
     #[command(after_help = "Example:\n  tandem node run --config /etc/tandem/tandem.toml")]
     Run {
-        /// The node's config
+        /// The node's configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Log in JSON, one object a line
+        /// Write the log as JSON, one object per line
         #[arg(long)]
         log_json: bool,
-        /// The process is the worker of this guard, which starts it so
+        /// Run as the worker of the watchdog with this PID; only the watchdog passes this flag
         #[arg(long, hide = true, value_name = "PID")]
         guarded_by: Option<u32>,
     },
-    /// Empty a node before maintenance: it takes no new work, and its calls go to other nodes without being heard
+    /// Drain a node before maintenance: it accepts no new calls or registrations, and its active calls move to other
+    /// nodes
     #[command(
-        after_help = "Example:\n  tandem node drain n1 --reason 'new kernel'   and then, on the machine of n1:  systemctl restart tandem"
+        after_help = "Example:\n  tandem node drain n1 --reason 'new kernel'    # then, on n1: systemctl restart tandem"
     )]
     Drain {
-        /// Its name or id; the node that is asked, if left out
+        /// The node's name or ID. If omitted, the node that --api reaches
         node: Option<String>,
-        /// What for, in a few words; `cluster status` shows them
+        /// A short note, which `cluster status` shows
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
-        /// Give up after so long, with the calls that are left where they are
+        /// Stop waiting after this time and fail. The remaining calls stay on the node
         #[arg(long, value_name = "SECONDS", default_value_t = 60)]
         wait: u64,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Let a node that was emptied take work again (a restart does so too)
+    /// Return a drained node to service (a restart also does this)
     #[command(after_help = "Example:\n  tandem node undrain n1")]
     Undrain {
-        /// Its name or id; the node that is asked, if left out
+        /// The node's name or ID. If omitted, the node that --api reaches
         node: Option<String>,
         #[command(flatten)]
         remote: Remote,
@@ -57,104 +59,107 @@ pub(crate) enum NodeCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Prepare the data directory of a new cluster's first node, with the cluster's own CA; prints the operator's token
+    /// Initialise the data directory of a new cluster's first node, create the cluster's CA, and print the operator
+    /// token
     #[command(after_help = "Example:\n  tandem cluster init --config /etc/tandem/tandem.toml")]
     Init {
-        /// The node's config
+        /// The node's configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// How to print it
+        /// The output format
         #[arg(short, long, value_enum, default_value_t = Format::Table)]
         output: Format,
     },
-    /// Print a join token: for one node, once; a secret until then
+    /// Print a single-use join token for a new node. Keep it secret until it is used
     #[command(after_help = "Example:\n  TOKEN=$(tandem cluster invite)")]
     Invite {
-        /// What the new node does
+        /// The new node's role. A `full` node votes and handles calls; a `witness` votes but handles no calls
         #[arg(long, value_enum, default_value_t = RoleArg::Full)]
         role: RoleArg,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Print a join token for a node of this name, after looking that the name is free
+    /// Check that a node name is free, and print a join token for that name
     #[command(
-        after_help = "Example:\n  TOKEN=$(tandem cluster add n4)    # and `tandem cluster join $TOKEN --config FILE` on n4's machine"
+        after_help = "Example:\n  TOKEN=$(tandem cluster add n4)    # then, on n4: tandem cluster join $TOKEN --config FILE"
     )]
     Add {
-        /// The name that it will have, as its config says
+        /// The new node's name, which must match `node.name` in its configuration file
         node: String,
-        /// What the new node does
+        /// The new node's role. A `full` node votes and handles calls; a `witness` votes but handles no calls
         #[arg(long, value_enum, default_value_t = RoleArg::Full)]
         role: RoleArg,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Prepare the data directory of one more node: it trusts the cluster by the token, and gets its certificate
+    /// Initialise the data directory of a new node: authenticate the cluster with a join token and obtain the node's
+    /// certificate
     #[command(after_help = "Example:\n  tandem cluster join TOKEN --config /etc/tandem/tandem.toml")]
     Join {
-        /// What `cluster invite` printed
+        /// The join token, from `cluster invite` or `cluster add`
         token: String,
-        /// The node's config
+        /// The node's configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// How to print it
+        /// The output format
         #[arg(short, long, value_enum, default_value_t = Format::Table)]
         output: Format,
     },
-    /// Members, quorum, what loss the cluster survives
+    /// Show the members, the quorum, and which failures the cluster can survive
     #[command(after_help = "Example:\n  tandem cluster status -o json")]
     Status {
-        /// Again every second, with what happened last, until Ctrl-C
+        /// Refresh every second and show recent events, until Ctrl-C
         #[arg(long)]
         watch: bool,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Make a learner a voter (a node that joins is promoted by itself once it has caught up)
+    /// Promote a Raft learner to voter (a new node is promoted automatically once it has caught up)
     #[command(after_help = "Example:\n  tandem cluster promote n4")]
     Promote {
-        /// Its name or id
+        /// The node's name or ID
         node: String,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Take a node out for good: its identity never comes back
+    /// Remove a node permanently. It can rejoin only as a new node, with an empty data directory
     #[command(
-        after_help = "Example, for a machine that is lost:\n  tandem cluster remove n3\n  tandem cluster invite    # and `cluster join` on the new machine, in an empty data directory"
+        after_help = "Example, to replace a lost machine:\n  tandem cluster remove n3\n  tandem cluster invite    # then run `cluster join` on the new machine, with an empty data directory"
     )]
     Remove {
-        /// Its name or id
+        /// The node's name or ID
         node: String,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Hand leadership to a node
+    /// Transfer Raft leadership to a node
     #[command(after_help = "Example:\n  tandem cluster transfer-leader n2")]
     TransferLeader {
-        /// Its name or id
+        /// The node's name or ID
         node: String,
         #[command(flatten)]
         remote: Remote,
     },
-    /// Last resort, offline: make this stopped node a cluster of its own, when all other voters are lost for good
+    /// Make this stopped node the only voter. This is an offline last resort for when all other voters are permanently
+    /// lost
     #[command(
-        after_help = "Example, on the survivor (deploy/runbooks/quorum-lost.md has the whole way):\n  tandem cluster force-quorum --config /etc/tandem/tandem.toml --lost n1 --lost n2"
+        after_help = "Example, on the surviving node (`tandem runbook quorum-lost` has the full procedure):\n  tandem cluster force-quorum --config /etc/tandem/tandem.toml --lost n1 --lost n2"
     )]
     ForceQuorum {
-        /// The node's config
+        /// The node's configuration file
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// A voter that is lost and switched off; each must be named
+        /// A voter that is lost and powered off. Every other voter must be named
         #[arg(long, value_name = "NODE", required = true, num_args = 1..)]
         lost: Vec<String>,
     },
-    /// Draw a new cluster key and hand it to every member; refused while one of them can't be reached
+    /// Generate a new cluster key and distribute it to all members; refused while a member is unreachable
     #[command(after_help = "Example:\n  tandem cluster rotate-key")]
     RotateKey {
         #[command(flatten)]
         remote: Remote,
     },
-    /// The state hash at one log position on every node; fails if they differ or a node can't be reached
+    /// Compare all nodes' state hashes at one Raft log position; fails if they differ or a node is unreachable
     #[command(after_help = "Example:\n  tandem cluster hash")]
     Hash {
         #[command(flatten)]

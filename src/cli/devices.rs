@@ -6,17 +6,17 @@ use clap::{Args, Subcommand};
 
 use super::Remote;
 
-/// What is done with lists of desk phones.
+/// The subcommands of `tandem devices`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DevicesCommand {
-    /// Make or change a desk phone for each row of a CSV file with the columns mac, vendor, model and extension. All of them, or none
+    /// Create or update a desk phone for each row of a CSV file. An invalid row rejects the whole file
     #[command(
         after_help = "Example:\n  tandem devices import phones.csv --tenant acme --vendor yealink --model t54w"
     )]
     Import {
-        /// As a dealer sends it: the column mac alone is needed
+        /// The CSV file, with the columns mac, vendor, model and extension. Only mac is required
         file: PathBuf,
-        /// Whose
+        /// The tenant that owns the phones
         #[arg(long)]
         tenant: String,
         #[command(flatten)]
@@ -26,13 +26,13 @@ pub(crate) enum DevicesCommand {
     },
 }
 
-/// What no column says.
+/// Defaults for columns that the file lacks.
 #[derive(Debug, Args)]
 pub(crate) struct Usual {
-    /// Who makes them, where no column says it
+    /// The vendor, for rows that have none
     #[arg(long, default_value = "")]
     pub(crate) vendor: String,
-    /// Their model, where no column says it
+    /// The model, for rows that have none
     #[arg(long, default_value = "")]
     pub(crate) model: String,
 }

@@ -42,7 +42,7 @@ async fn balances(client: Client, format: Format) -> anyhow::Result<()> {
     })
 }
 
-/// Rates a tenant's calls anew.
+/// Re-rates a tenant's calls.
 pub(super) async fn rerate(client: Client, tenant: &str, body: &Value, format: Format) -> anyhow::Result<()> {
     let path = format!("/v1/tenants/{}/rerate", segment(tenant));
     let done: RerateView = client.post(&path, &[], body).await?;
@@ -56,14 +56,14 @@ pub(super) async fn rerate(client: Client, tenant: &str, body: &Value, format: F
             None => ("get back", done.difference.as_str()),
         };
         let sum = format!(
-            "{} of {} calls {verb} another price: the accounts {gets} {amount}\n",
+            "{} of {} calls {verb} a new price: the accounts {gets} {amount}\n",
             done.changed, done.calls
         );
         if done.changes.is_empty() { sum } else { table(["CDR", "PAID BY", "BEFORE", "AFTER"], rows) + &sum }
     })
 }
 
-/// Writes an entry of this kind into a tenant's ledger.
+/// Adds an entry of this kind to a tenant's ledger.
 pub(super) async fn enter(client: Client, kind: &str, args: &EntryArgs) -> anyhow::Result<()> {
     let path = format!("/v1/tenants/{}/ledger", segment(&args.tenant));
     let body = json!({"kind": kind, "amount": args.amount, "reason": args.reason, "cdr": args.cdr});
@@ -110,9 +110,9 @@ pub(super) async fn lift_block(client: Client, tenant: String, extension: String
     let path = super::scoped(Some(&tenant), "blocks");
     let blocks: List<BlockView> = client.list(&path, &[], usize::MAX).await?;
     client.delete(&format!("{path}/{}", segment(&extension))).await?;
-    print(&format!("{extension} of {tenant} may call outside again\n"))?;
+    print(&format!("{extension} of {tenant} can make outbound calls again\n"))?;
     let lifted = blocks.items.iter().filter(|block| block.extension == extension);
     lifted.flat_map(|block| &block.forwards).try_for_each(|to| {
-        print(&format!("it forwards calls to {}: ask its user whether a thief has set that\n", plain(to)))
+        print(&format!("it forwards calls to {}: ask its user whether an attacker set this up\n", plain(to)))
     })
 }

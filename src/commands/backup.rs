@@ -13,17 +13,17 @@ use crate::config::Config;
 use crate::failure::refused;
 use crate::output::{print, progress};
 
-/// Takes a backup into a file that must not be there yet.
+/// Writes a backup to a file that must not exist yet.
 pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> {
     let passphrase = passphrase()?;
     let beside = file.with_extension("part");
     let mut options = File::options();
     std::os::unix::fs::OpenOptionsExt::mode(options.write(true).create_new(true), 0o600);
     if file.exists() {
-        return Err(refused(format!("{} is there already", file.display()), "name another file"));
+        return Err(refused(format!("{} is there already", file.display()), "choose another file name"));
     }
     let mut to = options.open(&beside).map_err(|error| {
-        refused(format!("{}: {error}", beside.display()), "an older try may have left it: remove it")
+        refused(format!("{}: {error}", beside.display()), "if an earlier attempt left this file, delete it")
     })?;
     let fetched = client.fetch("/v1/cluster/backup", &json!({ "passphrase": passphrase }), &mut to).await;
     let done = fetched.and_then(|bytes| {
@@ -34,14 +34,14 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
     match done {
         Ok(bytes) => print(&format!("{}: {bytes} bytes\n", file.display())),
         Err(error) => {
-            // Half a backup is none.
+            // A partial backup is useless.
             let _ = std::fs::remove_file(&beside);
             Err(error)
         }
     }
 }
 
-/// Makes the config's data directory the first node of a new cluster.
+/// Restores a backup into the configured data directory, as the first node of a new cluster.
 pub(super) async fn restore(file: &Path, config: &Path) -> anyhow::Result<()> {
     let config = Config::load(config)?;
     let passphrase = passphrase()?;
@@ -62,8 +62,8 @@ fn told(head: &BackupHead, config: &Config) -> String {
     let records = head.records.iter().zip(names).map(|(count, name)| format!("{count} {name}"));
     let records = records.collect::<Vec<_>>().join(", ");
     format!(
-        "the state of cluster {} as of log position {} is a new cluster now, with {records}.\n\
-         Its tokens hold; phones must register again. The old cluster must not run beside it on the same addresses.\n\
+        "restored cluster {} at Raft log position {} as a new cluster, with {records}.\n\
+         Tokens remain valid; phones must register again. Do not run the old cluster on the same addresses.\n\
          next: tandem node run --config {}; then `tandem cluster invite` for two more nodes",
         head.cluster_id,
         head.position,
@@ -73,30 +73,30 @@ fn told(head: &BackupHead, config: &Config) -> String {
 
 fn explained(error: RestoreError) -> anyhow::Error {
     let todo = match &error {
-        RestoreError::Directory(_) => "restore makes a new node: give it an empty data directory",
+        RestoreError::Directory(_) => "restore creates a new node: give it an empty data directory",
         RestoreError::Io(_) | RestoreError::Sealed(_) => {
-            "check the passphrase and the file; nothing was made"
+            "check the passphrase and the file; nothing was restored"
         }
         RestoreError::Newer(_) => {
-            "restore it with the release that wrote it, or a later one; nothing was made"
+            "restore it with the release that wrote it, or a later one; nothing was restored"
         }
-        RestoreError::Damaged(_) => "take another backup file; nothing was made",
+        RestoreError::Damaged(_) => "use another backup file; nothing was restored",
     };
     refused(error.to_string(), todo)
 }
 
-/// From TANDEM_PASSPHRASE, else a line of standard input.
+/// Reads the passphrase from TANDEM_PASSPHRASE, or else one line of standard input.
 fn passphrase() -> anyhow::Result<String> {
     if let Ok(passphrase) = std::env::var("TANDEM_PASSPHRASE") {
         return Ok(passphrase);
     }
     if std::io::stdin().is_terminal() {
-        let _ = write!(std::io::stderr(), "passphrase (it is shown): ");
+        let _ = write!(std::io::stderr(), "passphrase (input is visible): ");
     }
     let mut line = String::new();
     std::io::stdin().read_line(&mut line)?;
     match line.trim_end_matches(['\r', '\n']) {
-        "" => Err(refused("no passphrase", "put it into TANDEM_PASSPHRASE, or type it")),
+        "" => Err(refused("no passphrase", "set TANDEM_PASSPHRASE, or type it")),
         text => Ok(text.to_owned()),
     }
 }

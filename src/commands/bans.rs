@@ -17,7 +17,7 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
         };
         let head = ["TENANT", "USER", "FROM", "USER AGENT", "NODE", "TIMES", "LAST", "WHAT TO DO"];
         match refused.items.is_empty() {
-            true => "no phone was refused within a day\n".to_owned(),
+            true => "no failed registrations in the last 24 hours\n".to_owned(),
             false => table(head, refused.items.iter().cloned().map(row)),
         }
     })

@@ -26,7 +26,7 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
         });
         let rows: Vec<_> = rows.collect();
         match rows.is_empty() {
-            true => "no calls are up\n".to_owned(),
+            true => "no active calls\n".to_owned(),
             false => table(["CALL", "TENANT", "FROM", "TO", "STATE", "SINCE", "NODE"], rows.into_iter()),
         }
     })
@@ -39,7 +39,7 @@ pub(super) async fn show(client: Client, id: String, format: Format) -> anyhow::
 
 pub(super) async fn hangup(client: Client, id: String) -> anyhow::Result<()> {
     client.delete(&format!("/v1/calls/{}", segment(&id))).await?;
-    print(&format!("{id} is being ended\n"))
+    print(&format!("hanging up {id}\n"))
 }
 
 fn described(call: &CallView) -> String {

@@ -31,7 +31,7 @@ pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> 
     }
 }
 
-/// The time zones of all tenants among the CDRs; those of removed tenants are shown in UTC.
+/// The time zones of the CDRs' tenants. CDRs of deleted tenants are shown in UTC.
 async fn zones(client: &Client, cdrs: &[CdrView]) -> anyhow::Result<BTreeMap<String, TimeZone>> {
     let mut zones = BTreeMap::new();
     for cdr in cdrs {
@@ -65,7 +65,7 @@ fn overview(cdrs: &[CdrView]) -> String {
     table(["START", "TENANT", "FROM", "TO", "SECONDS", "BILLED", "STATUS", "CAUSE", "TRUNK", "NODE"], rows)
 }
 
-/// A time as the API wants it: RFC 3339, a date (its beginning in UTC), or a span back from now.
+/// Converts an RFC 3339 time, a date (midnight UTC) or a duration before now into a timestamp for the API.
 pub(super) fn moment(text: Option<&str>, option: &str) -> anyhow::Result<Option<String>> {
     let Some(text) = text else { return Ok(None) };
     let date = || text.parse::<Date>().ok()?.to_zoned(TimeZone::UTC).ok().map(|start| start.timestamp());
@@ -74,7 +74,7 @@ pub(super) fn moment(text: Option<&str>, option: &str) -> anyhow::Result<Option<
         Some(time) => Ok(Some(time.to_string())),
         None => Err(usage(
             format!("{option}: not a time: {text:?}"),
-            "give 2026-11-22T13:00:00Z, a date such as 2026-11-22, or a span back from now such as 90m, 24h, 7d",
+            "give 2026-11-22T13:00:00Z, a date such as 2026-11-22, or a duration such as 90m, 24h, 7d",
         )),
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn init(config: &Path, format: Format) -> anyhow::Result<()> {
     let made = Initialised { cluster_id, admin_token };
     if format == Format::Table {
         progress(&format!(
-            "cluster {} is prepared; next: tandem node run --config {}",
+            "cluster {} is initialised; next: tandem node run --config {}",
             made.cluster_id,
             config.path.display()
         ));
@@ -51,9 +51,9 @@ pub(super) fn init(config: &Path, format: Format) -> anyhow::Result<()> {
     show(format, &made, |made| made.admin_token.clone() + "\n")
 }
 
-/// Prepares the data directory of a first node whose operator's token has `hash`; gives the cluster's id.
+/// Initialises the first node's data directory. `hash` is that of the operator token. Returns the cluster's ID.
 pub(crate) fn prepare(config: &Config, hash: [u8; 32]) -> anyhow::Result<String> {
-    let todo = "a node that is prepared is started by `tandem node run`";
+    let todo = "if the node is already initialised, start it with `tandem node run`";
     nobody_listens(config)?;
     let made = tandem_cluster::init_with(&config.data, || first_token::keep(config, hash));
     let made = made.map_err(|error| refused(error.to_string(), todo))?;
@@ -61,12 +61,12 @@ pub(crate) fn prepare(config: &Config, hash: [u8; 32]) -> anyhow::Result<String>
     Ok(made.cluster_id.to_string())
 }
 
-/// A node of this config runs, whatever its data directory: it is not made anew beside it.
+/// Fails if `cluster.listen` is in use: a node with this configuration is running, perhaps on another data directory.
 fn nobody_listens(config: &Config) -> anyhow::Result<()> {
     match TcpListener::bind(config.cluster) {
         Err(error) if error.kind() == ErrorKind::AddrInUse => {
             let what = format!("a node runs at {} already (cluster.listen)", config.cluster);
-            Err(refused(what, "stop it first, or give this node an address and a data directory of its own"))
+            Err(refused(what, "stop it first, or give this node its own address and data directory"))
         }
         Ok(_) | Err(_) => Ok(()),
     }
@@ -75,8 +75,8 @@ fn nobody_listens(config: &Config) -> anyhow::Result<()> {
 fn warn_of_copies(config: &Config, tells_copies: bool) {
     if !tells_copies {
         progress(&format!(
-            "the file system of {} says neither a file's birth nor which file it is: a copy of this directory can't be \
-             told from it, so never start one",
+            "the file system of {} reports neither creation times nor file identities: Tandem cannot detect a \
+             copy of this directory, so never start a node on one",
             config.data.display()
         ));
     }
@@ -87,11 +87,11 @@ pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::
     go_on_as_owner(&config.data)?;
     nobody_listens(&config)?;
     if let Some(name) = tandem_cluster::invited_node(token).filter(|name| *name != config.name) {
-        let what = format!("this token is for a node named {name}, and the config's is {}", config.name);
-        return Err(refused(what, "correct node.name, or make another token"));
+        let what = format!("this token is for a node named {name}, but node.name is {}", config.name);
+        return Err(refused(what, "correct node.name, or create another token"));
     }
     let joined = tandem_cluster::join(&config.data, token, &config.name).await;
-    let todo = "a token is for one node, once, and expires: `tandem cluster invite` makes another";
+    let todo = "a join token works once and expires; create another with `tandem cluster invite`";
     let joined = joined.map_err(|error| refused(error.to_string(), todo))?;
     warn_of_copies(&config, joined.tells_copies);
     let joined = Joined { cluster_id: joined.cluster_id.to_string(), node_id: joined.node_id.to_string() };
@@ -114,7 +114,7 @@ pub(super) async fn invite(
     let made: InvitationView =
         client.post("/v1/cluster/invite", &[], &json!({ "role": role, "node": node })).await?;
     if format == Format::Table {
-        progress(&format!("for one {} node, once, within {} minutes:", made.role, made.valid_s / 60));
+        progress(&format!("join token for one {} node, valid for {} minutes:", made.role, made.valid_s / 60));
     }
     show(format, &made, |made| made.token.clone() + "\n")
 }
@@ -127,7 +127,7 @@ pub(super) async fn status(client: Client, watch: bool, format: Format) -> anyho
     show(format, &status, described)
 }
 
-/// The status each second, and for people what happened last.
+/// Prints the status every second. The table format also shows recent events.
 async fn watched(client: Client, format: Format) -> anyhow::Result<()> {
     let mut events = (format == Format::Table).then(|| watch::follow(client.clone()));
     let mut happened = watch::Happened::default();
@@ -182,7 +182,7 @@ pub(super) async fn hash(client: Client, format: Format) -> anyhow::Result<()> {
         let missing = report.nodes.iter().any(|node| node.hash.is_none());
         let verdict = match (report.equal, missing) {
             (true, _) => "equal",
-            (false, true) => "not all nodes could be asked,",
+            (false, true) => "not all nodes responded",
             (false, false) => "NOT EQUAL",
         };
         table(["NODE", "HASH"], rows) + &format!("{verdict} at log position {}\n", report.position)
@@ -196,7 +196,7 @@ pub(super) async fn hash(client: Client, format: Format) -> anyhow::Result<()> {
         }
         (false, false) => {
             let what = format!("no hash from {}", missing.join(", "));
-            Err(refused(what, "start the missing nodes, or look at their logs"))
+            Err(refused(what, "start the missing nodes, or check their logs"))
         }
     }
 }
@@ -224,7 +224,7 @@ fn described(status: &StatusView) -> String {
     head + &table(columns, status.nodes.iter().map(member)) + &notes
 }
 
-/// What else is to be said of a node.
+/// The notes about a node that are printed below the table.
 fn notes(node: &MemberView) -> Vec<String> {
     let name = &node.name;
     let mut notes = Vec::new();
@@ -235,14 +235,14 @@ fn notes(node: &MemberView) -> Vec<String> {
     notes.extend(node.refused.as_ref().map(|why| format!("{name}: the cluster refuses it: {why}")));
     notes.extend(
         (!node.drain_reason.is_empty())
-            .then(|| format!("{name}: emptied for: {}", plain(&node.drain_reason))),
+            .then(|| format!("{name}: drained for: {}", plain(&node.drain_reason))),
     );
     notes
         .extend((!node.addresses.is_empty()).then(|| format!("{name}: holds {}", node.addresses.join(", "))));
     let joining = node.joining.as_ref().filter(|_| node.refused.is_none());
     notes.extend(joining.map(|at| format!("{name}: joining, has {} % of the {}", at.percent, at.step)));
     let index = node.index_rebuild_percent;
-    notes.extend(index.map(|percent| format!("{name}: its archive's index is made anew, {percent} % done")));
+    notes.extend(index.map(|percent| format!("{name}: rebuilding the archive index, {percent} % done")));
     notes
 }
 
@@ -296,7 +296,7 @@ NODE  SITE  ROLE  STATE  EPOCH  LEASE    RAFT         LOG  APPLIED  CALLS  PHONE
 n1    east  full  up     1      1310 ms  leader       120  120      0      2       0.2 ms  0.1.0
 n2    west  full  down   1      -        unreachable  0    0        0      0       -       0.1.0
 n1: its disk is full: 0.seg: no space
-n1: its archive's index is made anew, 40 % done
+n1: rebuilding the archive index, 40 % done
 ";
         assert_eq!(described(&status), golden);
     }

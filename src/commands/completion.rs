@@ -1,4 +1,4 @@
-//! `tandem completion`: the script by which a shell completes commands and options.
+//! `tandem completion`: generates shell completion scripts.
 
 use clap::CommandFactory;
 use clap_complete::Shell;

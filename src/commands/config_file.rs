@@ -12,7 +12,7 @@ use crate::client::Client;
 use crate::failure::refused;
 use crate::output::{json, print, progress, show, yaml};
 
-/// What the API says that it changed.
+/// The API's response to an apply request.
 #[derive(Debug, Serialize, Deserialize)]
 struct Applied {
     changes: Vec<String>,
@@ -41,11 +41,12 @@ fn word(value: bool) -> &'static str {
     if value { "true" } else { "false" }
 }
 
-/// On standard error: a reader sees it before it is done, and a program still gets one answer.
+/// Prints the planned deletions before they happen. They go to standard error, so that standard output remains one
+/// document.
 fn say_what_goes(planned: &Applied) {
     let goes: Vec<&str> = planned.changes.iter().filter_map(|line| line.strip_prefix("- ")).collect();
     if !goes.is_empty() {
-        progress(&format!("removing what the file does not name: {}", goes.join(", ")));
+        progress(&format!("deleting resources that are not in the file: {}", goes.join(", ")));
     }
 }
 
@@ -53,7 +54,7 @@ pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Fo
     let config: WantedConfig = client.get("/v1/config", &[("with_secrets", word(with_secrets))]).await?;
     if config.rate_decks.as_ref().is_some_and(|decks| !decks.is_empty()) {
         progress(
-            "an export has no imported price lists, no blocks and no ledgers: to move a cluster, use `tandem backup`",
+            "an export omits imported rates, fraud blocks and ledgers; to move a cluster, use `tandem backup`",
         );
     }
     print(&match format {
@@ -71,7 +72,7 @@ fn told(applied: &Applied) -> String {
     }
 }
 
-/// Reads an apply file; errors name file, line and key.
+/// Reads an apply file. Errors name the file, line and key.
 pub(crate) fn read(file: &Path) -> anyhow::Result<WantedConfig> {
     let shown = file.display();
     let mut text = String::new();
@@ -84,7 +85,8 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<WantedConfig> {
 }
 
 fn parse(text: &str) -> Result<WantedConfig, (u64, String)> {
-    // An export may have any size, and who reads the file wrote it: the reader's budget is for strangers' documents.
+    // The parser's size budget protects against untrusted input. This is the operator's own file, and an export can
+    // have any size.
     let options = serde_saphyr::options! { with_snippet: false, budget: None };
     serde_saphyr::from_str_with_options(text, options).map_err(|error| {
         let line = error.location().map_or(1, |location| location.line());

@@ -1,4 +1,4 @@
-//! `tandem doctor`: what each node finds when it looks at itself and its peers.
+//! `tandem doctor`: collects the results of each node's checks of itself and its peers.
 
 use tandem_api::views::{CheckupView, FindingView, OtherView};
 use tokio::task::JoinSet;
@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::failure::refused;
 use crate::output::{Cell, plain, show, table};
 
-/// Asks the node that it is given, then all others that this one knows. Fails if anything is a failure.
+/// Queries the given node, then all other nodes that it knows. Fails if any check failed.
 pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
     let first: CheckupView = client.look(PATH).await?;
     let mut asks = JoinSet::new();
@@ -23,8 +23,8 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
     let failures = checkups.iter().flat_map(|one| &one.findings).filter(|one| one.level == FAILURE).count();
     match failures {
         0 => Ok(()),
-        1 => Err(refused("one check failed", "the list says what to do")),
-        many => Err(refused(format!("{many} checks failed"), "the list says what to do")),
+        1 => Err(refused("one check failed", "see the suggested fixes above")),
+        many => Err(refused(format!("{many} checks failed"), "see the suggested fixes above")),
     }
 }
 
@@ -42,7 +42,7 @@ async fn ask(client: &Client, other: &OtherView) -> CheckupView {
             check: "API".into(),
             level: FAILURE.into(),
             what: format!("{error:#}"),
-            todo: "is the node running? `tandem cluster status` tells how its peers see it".into(),
+            todo: "is the node running? `tandem cluster status` shows how its peers see it".into(),
         }],
         others: Vec::new(),
     })
@@ -62,7 +62,7 @@ fn described(checkups: &[CheckupView]) -> String {
     let bad =
         checkups.iter().flat_map(|checkup| checkup.findings.iter().map(|one| (checkup.node.as_str(), one)));
     let todos: String = bad.filter(|(_, one)| !one.todo.is_empty()).map(todo).collect();
-    if todos.is_empty() { listed + "\nnothing is to be done\n" } else { listed + "\n" + &todos }
+    if todos.is_empty() { listed + "\nno action is needed\n" } else { listed + "\n" + &todos }
 }
 
 #[cfg(test)]

@@ -9,14 +9,13 @@ use crate::client::{Client, segment};
 use crate::failure::refused;
 use crate::output::{progress, show};
 
-/// Between two looks.
 const LOOK: Duration = Duration::from_millis(300);
 
 fn takes_work(node: &MemberView) -> bool {
     node.role == "full" && node.state == "up"
 }
 
-/// Has a node emptied, and waits until it is.
+/// Drains a node and waits until it has no calls.
 pub(super) async fn drain(
     client: Client,
     node: Option<String>,
@@ -37,7 +36,7 @@ pub(super) async fn drain(
             }
             if !status.nodes.iter().any(takes_work) {
                 progress(
-                    "no node takes calls and registrations now; one that is not to be stopped: `tandem node undrain NAME`",
+                    "no node takes calls and registrations now; to return one to service: `tandem node undrain NAME`",
                 );
             }
             return show(format, &emptied, |it| format!("{} has no calls and takes no work\n", it.node));
@@ -46,20 +45,20 @@ pub(super) async fn drain(
             progress(&format!("{left} calls are left"));
         }
         if Instant::now() > deadline {
-            let todo = "they ring, or no other node takes them: ask again, stop the node (they go then), or `tandem node undrain`";
+            let todo = "they are ringing, or no other node takes them; retry, stop the node, or undrain it";
             return Err(refused(format!("{left} calls are still there"), todo));
         }
         tokio::time::sleep(LOOK).await;
     }
 }
 
-/// Lets a node take work again.
+/// Returns a drained node to service.
 pub(super) async fn undrain(client: Client, node: Option<String>, format: Format) -> anyhow::Result<()> {
     let told = ordered(&client, node, "undrain").await?;
     show(format, &told, |it| format!("{} takes work again\n", it.node))
 }
 
-/// Of the node that is asked, if none is named.
+/// Posts a drain or undrain request. Without a name, it applies to the node that receives it.
 async fn ordered(client: &Client, node: Option<String>, what: &str) -> anyhow::Result<DrainView> {
     client.ask(&format!("/v1/cluster/nodes/{}/{what}", segment(node.as_deref().unwrap_or("-")))).await
 }

@@ -1,4 +1,4 @@
-//! `tandem cluster force-quorum`: the last resort, offline.
+//! `tandem cluster force-quorum`: offline recovery after the permanent loss of a quorum.
 
 use std::io::BufRead;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::config::Config;
 use crate::failure::refused;
 use crate::output::{print, progress};
 
-/// Says what the survivor has, asks for the cluster's id, and makes the survivor the only voter.
+/// Shows the surviving node's state, asks for the cluster's ID as confirmation, and makes the node the only voter.
 pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Result<()> {
     let config = Config::load(config)?;
     go_on_as_owner(&config.data)?;
@@ -23,7 +23,7 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
     if answer.trim() != remains.cluster_id.to_string() {
         return Err(refused(
             "this is not the cluster's id: nothing was changed",
-            "read the lines above once more",
+            "run the command again and type the ID shown above",
         ));
     }
     let forced = tandem_cluster::force_quorum(&config.data, lost).await.map_err(explained)?;
@@ -31,7 +31,7 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
     print(&format!("{name} is the only voter of generation {generation}, fork {fork}\n"))?;
     progress(&format!(
         "next: tandem node run --config {}; then `tandem cluster invite` for two new nodes with empty data directories.\n\
-         The directories of the lost nodes, if they turn up: never start them; `tandem salvage DIR` brings over what they have.",
+         Never start a lost node again. If you recover its data directory, `tandem salvage DIR` imports its CDRs.",
         config.path.display()
     ));
     Ok(())
@@ -43,8 +43,8 @@ fn told(remains: &Remains, lost: &[String], now: Duration) -> String {
         remains.others.iter().map(|other| format!("{} ({})", other.name, other.address)).collect();
     format!(
         "cluster    {}, generation {}\nthis node  {}\nothers     {}\nits log    ends at position {}, {} s ago\n\n\
-         What the others acknowledged after that is lost. If {} still run somewhere, two clusters will act at once:\n\
-         switch them off first. To go on, type the cluster's id:",
+         Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
+         power them off first. To continue, type the cluster's id:",
         remains.cluster_id,
         remains.generation,
         remains.name,
@@ -61,10 +61,10 @@ fn explained(error: RescueError) -> anyhow::Error {
             "if the old cluster has no quorum, run force-quorum with the old release first"
         }
         RescueError::Directory(StartError::Newer(_)) => "",
-        RescueError::Directory(_) => "the node must be stopped, and its data directory whole",
-        RescueError::NoVoter(_) => "use the directory of a node that voted",
+        RescueError::Directory(_) => "the node must be stopped, and its data directory intact",
+        RescueError::NoVoter(_) => "use the directory of a voter",
         RescueError::NoSuchVoter { .. } | RescueError::NotNamed(_) => "name every other voter with --lost",
-        RescueError::Alive { .. } => "bring it back instead, or switch it off if it must go",
+        RescueError::Alive { .. } => "reconnect that node instead, or power it off if it must be dropped",
     };
     refused(error.to_string(), todo)
 }

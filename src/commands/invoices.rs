@@ -18,7 +18,7 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
     show(format, &invoices, |invoices| {
         let row = |one: InvoiceView| [one.number, one.tenant, one.from, one.until, one.total, one.currency];
         match invoices.items.is_empty() {
-            true => "no invoice was written yet\n".to_owned(),
+            true => "no invoices have been issued\n".to_owned(),
             false => table(
                 ["NUMBER", "TENANT", "FROM", "UNTIL", "TOTAL", "CURRENCY"],
                 invoices.items.iter().cloned().map(row),
@@ -27,7 +27,7 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
     })
 }
 
-/// One of them, or its PDF into a file.
+/// Shows an invoice, or writes its PDF to a file.
 pub(super) async fn one(
     client: Client,
     number: String,
@@ -37,12 +37,12 @@ pub(super) async fn one(
     let number = format!("{number:0>8}");
     let all: List<InvoiceView> = client.list("/v1/invoices", &[], usize::MAX).await?;
     let found = all.items.into_iter().find(|one| one.number == number);
-    let found = found.ok_or_else(|| refused(format!("no invoice {number}"), "tandem invoices names them"))?;
+    let found = found.ok_or_else(|| refused(format!("no invoice {number}"), "see `tandem invoices`"))?;
     let path = format!("/v1/tenants/{}/invoices/{number}", segment(&found.tenant));
     if let Some(file) = pdf {
         let mut to = File::create(&file).with_context(|| file.display().to_string())?;
         client.read_file(&format!("{path}/pdf"), &mut to).await?;
-        return print(&format!("{} has invoice {number}\n", file.display()));
+        return print(&format!("wrote invoice {number} to {}\n", file.display()));
     }
     let invoice: InvoiceDocumentView = client.get(&path, &[]).await?;
     show(format, &invoice, |invoice| {

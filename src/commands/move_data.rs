@@ -20,7 +20,7 @@ pub(super) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
 
 fn problem(error: &MoveError) -> String {
     match error {
-        // Its own text advises preparing a new node there.
+        // The error's own text advises initialising a new node there, which is wrong for a move.
         MoveError::Source(StartError::NotPrepared(path)) => format!("{path} is not a node's data directory"),
         error => error.to_string(),
     }

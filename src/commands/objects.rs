@@ -30,7 +30,7 @@ pub(super) async fn get(
     file: Option<PathBuf>,
 ) -> anyhow::Result<()> {
     if file.is_none() && stdout().is_terminal() {
-        return Err(usage("a sound is nothing for a terminal", "name a FILE to write it to"));
+        return Err(usage("refusing to write binary data to a terminal", "name a FILE to write it to"));
     }
     let mut bytes = Vec::new();
     client.read_file(&path(tenant, name), &mut bytes).await?;

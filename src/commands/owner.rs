@@ -1,4 +1,4 @@
-//! Offline commands write into a node's data directory, which is read by a node that is not root.
+//! Offline commands write to a node's data directory, which the node must be able to read without being root.
 
 use std::path::Path;
 
@@ -6,8 +6,8 @@ use anyhow::Context;
 use rustix::process::{Gid, Uid, geteuid};
 use rustix::thread::{set_thread_gid, set_thread_groups, set_thread_uid};
 
-/// Root goes on as the owner of the data directory, or of the nearest folder around it that is there. Only this thread
-/// does, and those that it starts: call it before there are others.
+/// If run as root, switches to the owner of the data directory, or of its nearest existing ancestor. This affects only
+/// the calling thread and the threads that it starts later, so call it before starting any.
 pub(super) fn go_on_as_owner(data: &Path) -> anyhow::Result<()> {
     use std::os::unix::fs::MetadataExt;
 
@@ -18,7 +18,7 @@ pub(super) fn go_on_as_owner(data: &Path) -> anyhow::Result<()> {
     set_thread_groups(&[])
         .and_then(|()| set_thread_gid(Gid::from_raw(owner.gid())))
         .and_then(|()| set_thread_uid(Uid::from_raw(owner.uid())))
-        .with_context(|| format!("going on as the owner of {}", data.display()))
+        .with_context(|| format!("cannot switch to the owner of {}", data.display()))
 }
 
 #[cfg(test)]

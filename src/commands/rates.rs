@@ -10,7 +10,7 @@ use crate::client::{Client, segment};
 use crate::failure::refused;
 use crate::output::{plain, print, show, table};
 
-/// `0.02`, and what else it costs: `0.02 60/1 +0.05`.
+/// Formats a rate: `0.02`, or with increments and a connect fee, `0.02 60/1 +0.05`.
 fn price(rate: Option<Rate>) -> String {
     let Some(rate) = rate else { return "-".to_owned() };
     let mut text = rate.per_minute.to_string();
@@ -26,7 +26,7 @@ fn price(rate: Option<Rate>) -> String {
     rate.off_peak.map_or(text.clone(), |off_peak| format!("{text}, off peak {off_peak}"))
 }
 
-/// Changes that are shown on a terminal.
+/// The maximum number of changes in the table.
 const SHOWN: usize = 20;
 
 fn path(deck: &str) -> String {
@@ -51,9 +51,9 @@ pub(super) async fn import(client: Client, args: &ImportArgs) -> anyhow::Result<
         let more = if more > 0 { format!("and {more} more\n") } else { String::new() };
         let unread = match view.unread_columns.as_slice() {
             [] => String::new(),
-            some => format!("columns that are not read: {}\n", plain(&some.join(", "))),
+            some => format!("ignored columns: {}\n", plain(&some.join(", "))),
         };
-        let done = if args.dry_run { "would count" } else { "count" };
+        let done = if args.dry_run { "would apply" } else { "apply" };
         format!(
             "{changes}{more}{unread}{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} dearer, {cheaper} cheaper\n"
         )
@@ -65,7 +65,7 @@ pub(super) async fn versions(client: Client, deck: String, format: Format) -> an
     show(format, &versions, |versions| {
         let row = |one: RateVersionView| [one.id, one.since, one.rows.to_string(), one.state];
         match versions.items.is_empty() {
-            true => "nothing was imported: the prices are those of the configuration\n".to_owned(),
+            true => "no imported versions: the rates in the configuration apply\n".to_owned(),
             false => {
                 table(["VERSION", "SINCE", "PREFIXES", "STATE"], versions.items.iter().cloned().map(row))
             }
@@ -73,7 +73,7 @@ pub(super) async fn versions(client: Client, deck: String, format: Format) -> an
     })
 }
 
-/// Takes a version back, the one in force if none is named.
+/// Withdraws a version, by default the one in force.
 pub(super) async fn rollback(client: Client, deck: String, version: Option<String>) -> anyhow::Result<()> {
     let versions: List<RateVersionView> = client.get(&path(&deck), &[]).await?;
     let in_force = || versions.items.iter().find(|one| one.state == "in_force").map(|one| one.id.clone());
@@ -81,7 +81,7 @@ pub(super) async fn rollback(client: Client, deck: String, version: Option<Strin
         || refused(format!("rate deck {deck} has no imported version in force"), "tandem rates versions");
     let version = version.or_else(in_force).ok_or_else(none)?;
     client.delete(&format!("{}/{version}", path(&deck))).await?;
-    print(&format!("version {version} of {deck} is taken back\n"))
+    print(&format!("version {version} of {deck} is withdrawn\n"))
 }
 
 pub(super) async fn explain(
@@ -98,7 +98,7 @@ pub(super) async fn explain(
         let decision = &explained.decision;
         let end = match (&decision.target, &decision.cause, decision.sip) {
             (Some(target), ..) => format!("goes to {} {target}", decision.outcome),
-            (None, Some(cause), Some(sip)) => format!("refused: {cause} (the caller hears {sip})"),
+            (None, Some(cause), Some(sip)) => format!("refused: {cause} (SIP {sip})"),
             _ => decision.outcome.clone(),
         };
         format!("{}{end}\n", table(["STEP", "FOUND"], steps))

@@ -1,4 +1,4 @@
-//! `tandem list`: the configuration, of whichever noun.
+//! `tandem list`: lists the configuration resources of any type.
 
 use serde_json::Value;
 use tandem_api::List;
@@ -19,7 +19,7 @@ pub(super) async fn list(
     let (key, is_beside, is_inside) =
         known.map_or(("", false, false), |(_, key, is_beside, is_inside)| (*key, *is_beside, *is_inside));
     match &tenant {
-        None if !is_beside => return Err(usage(format!("whose {list}?"), "give --tenant NAME")),
+        None if !is_beside => return Err(usage(format!("{list} belong to a tenant"), "give --tenant NAME")),
         Some(_) if !is_inside => {
             return Err(usage(format!("{list} belong to no tenant"), "leave out --tenant"));
         }
@@ -30,7 +30,7 @@ pub(super) async fn list(
     show(format, &found, |found| match found.items.first().and_then(Value::as_object) {
         None => format!("no {list}\n"),
         Some(first) => {
-            // What only some of them have stands behind what the first one has.
+            // The first item's fields come first, followed by fields that only other items have.
             let all = found.items.iter().filter_map(Value::as_object).flat_map(|one| one.keys());
             let mut known = std::collections::BTreeSet::new();
             let fields = std::iter::once(key).chain(first.keys().chain(all).map(String::as_str));
@@ -42,7 +42,7 @@ pub(super) async fn list(
     })
 }
 
-/// A field's value as people write it.
+/// Formats a field's value for a table cell.
 fn words(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),

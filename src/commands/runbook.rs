@@ -1,11 +1,11 @@
-//! `tandem runbook`: the runbooks are in the binary, so that they are there when nothing else is.
+//! `tandem runbook`. The runbooks are embedded in the binary, so that they are available during an outage.
 
 use crate::failure::refused;
 use crate::output::print;
 
 macro_rules! runbooks {
     ($($name:literal,)*) => {
-        /// By name, as `deploy/runbooks` has them.
+        /// The name and text of each file in `deploy/runbooks`.
         const RUNBOOKS: &[(&str, &str)] =
             &[$(($name, include_str!(concat!("../../deploy/runbooks/", $name, ".md"))),)*];
     };
@@ -33,7 +33,7 @@ pub(super) fn show(name: Option<&str>) -> anyhow::Result<()> {
     };
     match RUNBOOKS.iter().find(|(known, _)| *known == name) {
         Some((_, text)) => print(text),
-        None => Err(refused(format!("no runbook {name}"), "tandem runbook names them")),
+        None => Err(refused(format!("no runbook {name}"), "`tandem runbook` lists them")),
     }
 }
 

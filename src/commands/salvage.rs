@@ -1,4 +1,4 @@
-//! `tandem salvage`: what a lost node's data directory knows that the cluster doesn't.
+//! `tandem salvage`: imports the CDRs that exist only in a lost node's data directory.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::failure::refused;
 use crate::output::show;
 
-/// CDRs in one request.
+/// The number of CDRs per request.
 const BATCH: usize = 100;
 
 /// Sends the CDRs of a stopped node's data directory to the cluster.
@@ -21,8 +21,8 @@ pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let ours = found.cluster_id.to_string();
     if status.cluster_id != ours {
-        let what = format!("the directory is of cluster {ours}, the nodes are of {}", status.cluster_id);
-        return Err(refused(what, "give --api of the cluster that the node was of"));
+        let what = format!("the directory belongs to cluster {ours}, the API to {}", status.cluster_id);
+        return Err(refused(what, "point --api at the lost node's cluster"));
     }
     let mut told = SalvageView::default();
     for batch in found.cdrs.chunks(BATCH) {
@@ -37,7 +37,7 @@ pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow
     show(format, &told, described)?;
     match told.different.is_empty() && told.of_no_tenant.is_empty() {
         true => Ok(()),
-        false => Err(refused("not all CDRs could be brought over", "compare those that are named by hand")),
+        false => Err(refused("not all CDRs could be imported", "compare the listed CDRs manually")),
     }
 }
 
@@ -45,7 +45,7 @@ fn advice(error: &StartError) -> &'static str {
     match error {
         StartError::Format0(_) => "salvage its CDRs with the old release, before the backup",
         StartError::Newer(_) => "",
-        _ => "name the data directory of a stopped node, as its config does",
+        _ => "give the data directory (node.data) of a stopped node",
     }
 }
 
@@ -53,6 +53,6 @@ fn described(told: &SalvageView) -> String {
     let list =
         |what: &str, ids: &[String]| ids.iter().map(|id| format!("{what}  {id}\n")).collect::<String>();
     format!("{} CDRs brought over, {} were known\n", told.imported, told.known)
-        + &list("differs from the one that is known:", &told.different)
-        + &list("of a tenant that is no more:", &told.of_no_tenant)
+        + &list("differs from the cluster's CDR:", &told.different)
+        + &list("belongs to a deleted tenant:", &told.of_no_tenant)
 }

@@ -1,4 +1,4 @@
-//! `tandem sip trace`: messages as a ladder, and as a capture file for other tools.
+//! `tandem sip trace`: prints SIP messages as a ladder diagram, or writes them to a pcap file.
 
 use std::fmt::Write as _;
 use std::net::{IpAddr, SocketAddr};
@@ -12,7 +12,7 @@ use crate::cli::TraceArgs;
 use crate::client::Client;
 use crate::output::{plain, plain_lines, progress, show};
 
-/// The width of a rung.
+/// The width of a column of the diagram.
 const RUNG: usize = 26;
 
 pub(super) async fn trace(client: Client, args: &TraceArgs) -> anyhow::Result<()> {
@@ -26,12 +26,12 @@ pub(super) async fn trace(client: Client, args: &TraceArgs) -> anyhow::Result<()
         return Ok(());
     }
     show(args.remote.format(), &found, |found| match found.items.is_empty() {
-        true => "no such message is remembered: nodes keep the last 8 MB each\n".to_owned(),
+        true => "no matching messages: each node keeps only its last 8 MB\n".to_owned(),
         false => ladder(&found.items, args.full),
     })
 }
 
-/// A column for each far end in the order of their coming, and the cluster between the first and the others.
+/// Draws one column for each remote address, in order of appearance. The cluster is the second column.
 fn ladder(messages: &[SipMessageView], full: bool) -> String {
     let mut ends: Vec<&str> = Vec::new();
     for message in messages {
@@ -70,7 +70,7 @@ fn ladder(messages: &[SipMessageView], full: bool) -> String {
     text
 }
 
-/// `INVITE sip:102@...` or `200 OK`, in few letters.
+/// A short label for a message: its method, or its status such as `200 OK`.
 fn said(message: &str) -> String {
     let first = message.lines().next().unwrap_or_default();
     let words = first.strip_prefix("SIP/2.0 ").unwrap_or_else(|| first.split(' ').next().unwrap_or_default());
@@ -89,7 +89,7 @@ fn rung(from: usize, to: usize, said: &str) -> String {
     format!("{:1$}{line}", "", left * RUNG)
 }
 
-/// A pcap file of bare IP packets (link type 101): each message as one UDP datagram, whatever carried it.
+/// Builds a pcap file of raw IP packets (link type 101). Each message becomes one UDP datagram, whatever its transport.
 fn capture(messages: &[SipMessageView]) -> Vec<u8> {
     let mut file: Vec<u8> = Vec::new();
     for word in [0xa1b2_c3d4_u32, 0x0004_0002, 0, 0, 0x0004_0000, 101] {

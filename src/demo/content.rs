@@ -1,4 +1,4 @@
-//! The two tenants that the demo makes up.
+//! The demo's two example tenants.
 
 use serde_json::{Value, json};
 
@@ -37,15 +37,15 @@ const NAMES: [[&str; 10]; 2] = [
     ],
 ];
 
-/// The number of each tenant's menu.
+/// The number of each tenant's IVR menu.
 const RECEPTION: &str = "600";
 
-/// A password's letters: none that are mistaken for another.
+/// The password alphabet, without characters that are easy to confuse.
 const LETTERS: &[u8; 54] = b"abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXY3456789";
-/// 24 of 54 letters: 138 bits.
+/// 24 characters from an alphabet of 54 give 138 bits.
 const LENGTH: usize = 24;
 
-/// All extensions with fresh passwords.
+/// Generates the logins of all extensions, with new passwords.
 pub(super) fn extensions() -> anyhow::Result<Vec<Login>> {
     let mut logins = Vec::new();
     for (tenant, domain, _, _) in TENANTS {
@@ -57,7 +57,7 @@ pub(super) fn extensions() -> anyhow::Result<Vec<Login>> {
     Ok(logins)
 }
 
-/// The apply file of the made-up tenants.
+/// The apply file of the example tenants.
 pub(super) fn file(logins: &[Login]) -> Value {
     let tenants = TENANTS.iter().zip(NAMES).map(|((name, domain, timezone, currency), names)| {
         let own = logins.iter().filter(|login| login.tenant == *name).zip(names);
@@ -72,7 +72,7 @@ pub(super) fn file(logins: &[Login]) -> Value {
     json!({ "tenants": tenants.collect::<Vec<Value>>() })
 }
 
-/// Who dials [`RECEPTION`] is put through to the first extension by a key, or leaves a message for it.
+/// The IVR menu at [`IVR_NUMBER`]: 1 dials the first extension, and 2 goes to its voicemail.
 fn reception() -> Value {
     json!({"name": "reception", "start": "greet", "steps": {
         "greet": {
@@ -85,12 +85,12 @@ fn reception() -> Value {
     }})
 }
 
-/// A password from the system's randomness, every letter equally likely.
+/// Generates a uniformly random password from the system's random source.
 pub(super) fn password() -> anyhow::Result<String> {
     let mut password = String::new();
     while password.len() < LENGTH {
         let mut bytes = [0_u8; 64];
-        getrandom::fill(&mut bytes).map_err(|_| refused("the system gives no random bytes", ""))?;
+        getrandom::fill(&mut bytes).map_err(|_| refused("the system's random source failed", ""))?;
         let fair = bytes.iter().filter(|byte| usize::from(**byte) < 256 / LETTERS.len() * LETTERS.len());
         let letters = fair.filter_map(|byte| LETTERS.get(usize::from(*byte) % LETTERS.len()));
         password.extend(letters.map(|letter| char::from(*letter)).take(LENGTH - password.len()));

@@ -1,5 +1,5 @@
-//! What the buttons on the console's demo page do: a node is killed, frozen for a while, or started again; people do what the page wants to
-//! show.
+//! The HTTP server behind the buttons of the console's demo page. It kills, freezes or restarts a node, and runs
+//! scenarios.
 
 use std::net::{SocketAddr, SocketAddrV4};
 use std::sync::Arc;
@@ -30,40 +30,40 @@ use super::layout::Layout;
 use super::scenarios::{self, Scene, Show};
 use crate::client::Client;
 
-/// Orders that wait.
+/// The capacity of the queue of node commands.
 const ORDERS_MAX: usize = 16;
-/// The last part of the address of the people in shows.
+/// The last octet of the address of the scenarios' phones.
 const HOST: u8 = 105;
 const SIP: u16 = 5060;
 
-/// A handshake may take so long, and so many go on at once.
+/// The timeout of a TLS handshake, and the limit on concurrent handshakes.
 const HANDSHAKE: Duration = Duration::from_secs(2);
 const HANDSHAKES_MAX: usize = 256;
 
-/// What becomes of a node.
+/// An operation on a node's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Act {
-    /// As by `kill -9`.
+    /// Sends SIGKILL.
     Kill,
-    /// It stands still for 30 s, and knows nothing of that.
+    /// Stops the process with SIGSTOP for 30 s.
     Freeze,
-    /// It runs again.
+    /// Starts the node again.
     Start,
 }
 
-/// An order for a node, by its name.
+/// A node's name and the operation to perform on it.
 pub(super) type Order = (String, Act);
 
 #[derive(Clone)]
 struct Stage {
     orders: Sender<Order>,
     apis: String,
-    /// One show at a time.
+    /// Only one scenario runs at a time.
     scene: Arc<Mutex<Scene>>,
 }
 
-/// Takes orders of operators from now on, until what it gives is dropped.
+/// Starts the server. Returns the receiver of the node commands that operators send.
 pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<Order>> {
     let (orders, taken) = channel(ORDERS_MAX);
     let urls: Vec<String> = layout.nodes.iter().map(|node| node.api_url()).collect();
@@ -73,7 +73,7 @@ pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<Order>> {
         Some(address) => Some(Secure::bind(address, layout).await.with_context(|| address.to_string())?),
         None => None,
     };
-    // Where there is a public address, pages come from there by HTTPS.
+    // With a public address, the console is served over HTTPS.
     let origins = urls.iter().flat_map(|url| [url.clone(), url.replacen("http:", "https:", 1)]);
     let origins = origins.filter_map(|url| HeaderValue::from_str(&url).ok()).collect::<Vec<HeaderValue>>();
     let pages = CorsLayer::new()
@@ -99,7 +99,7 @@ pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<Order>> {
     Ok(taken)
 }
 
-/// HTTPS, by the certificate of the nodes. Handshakes go on side by side: who says nothing keeps nobody else waiting.
+/// A TLS listener with the nodes' certificate. Handshakes run concurrently, so an idle client does not block others.
 struct Secure {
     address: SocketAddr,
     open: Receiver<(TlsStream<TcpStream>, SocketAddr)>,
@@ -169,12 +169,12 @@ async fn show(State(stage): State<Stage>, Path(show): Path<Show>, headers: Heade
 }
 
 impl Stage {
-    /// On whose authority this is asked.
+    /// Returns an API client with the request's token, if that is an operator token.
     async fn operator(&self, headers: &HeaderMap) -> Result<Client, StatusCode> {
         let shown = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
         let token = shown.and_then(|value| value.strip_prefix("Bearer ")).ok_or(StatusCode::UNAUTHORIZED)?;
         let client = Client::new(&self.apis, token.to_owned()).map_err(|_| StatusCode::FORBIDDEN)?;
-        // What only an operator sees.
+        // Only an operator can read this path.
         if client.is_ok("/v1/cluster").await { Ok(client) } else { Err(StatusCode::FORBIDDEN) }
     }
 }

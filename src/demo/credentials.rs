@@ -1,4 +1,4 @@
-//! `credentials.json`: the operator's token and every extension's password, for scripts and softphones.
+//! `credentials.json`: the operator token and every extension's password, for scripts and softphones.
 
 use std::fs::{self, OpenOptions};
 use std::io::{ErrorKind, Write};
@@ -11,14 +11,14 @@ use tandem_state::config::apply_file::WantedConfig;
 
 use super::layout::Layout;
 
-/// The file.
+/// The contents of the file.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Credentials {
     pub(super) admin_token: String,
     pub(super) extensions: Vec<Login>,
 }
 
-/// What a softphone needs.
+/// The SIP account of one extension.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Login {
     pub(super) tenant: String,
@@ -28,7 +28,7 @@ pub(super) struct Login {
 }
 
 impl Credentials {
-    /// Those of an earlier start.
+    /// Loads the credentials of an earlier run, if any.
     pub(super) fn load(layout: &Layout) -> anyhow::Result<Option<Credentials>> {
         let path = path(layout);
         match fs::read(&path) {
@@ -40,7 +40,7 @@ impl Credentials {
         }
     }
 
-    /// Writes the file all at once, for this user alone.
+    /// Writes the file atomically, with mode 0600.
     pub(super) fn save(&self, layout: &Layout) -> anyhow::Result<()> {
         let path = path(layout);
         let draft = path.with_extension("json.new");
@@ -52,7 +52,8 @@ impl Credentials {
         written.and_then(|()| fs::rename(&draft, &path)).with_context(|| path.display().to_string())
     }
 
-    /// Lists the extensions of a file that gives their passwords; others of these tenants are dropped.
+    /// Updates the logins from an apply file. For each tenant whose extensions the file lists, keeps only those with a
+    /// known password.
     pub(super) fn take_from(&mut self, wanted: &WantedConfig) {
         for tenant in wanted.tenants.iter().flatten() {
             let name = tenant.own.key();

@@ -1,4 +1,4 @@
-//! Where the demo's nodes stand: folders, addresses, ports.
+//! The directories, addresses and ports of the demo's nodes.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -14,19 +14,19 @@ use crate::failure::refused;
 const SIP: u16 = 5060;
 const API: u16 = 8080;
 const CLUSTER: u16 = 7400;
-/// The page's buttons, beside the first node's API.
+/// The port of the demo controls, on the first node's address.
 const STAGE: u16 = 8081;
 const RTP: (u16, u16) = (20_000, 29_999);
-/// What each node has of them where all have one address.
+/// The number of RTP ports per node when the nodes share one public address.
 const RTP_EACH: u16 = 3_000;
 
 /// The demo's nodes.
 #[derive(Debug)]
 pub(super) struct Layout {
-    /// Absolute, without links.
+    /// The canonical path of the demo's directory.
     pub(super) dir: PathBuf,
     pub(super) nodes: Vec<Node>,
-    /// Phones and browsers on other machines reach it there.
+    /// The address for phones and browsers on other machines.
     pub(super) public: Option<Ipv4Addr>,
 }
 
@@ -35,9 +35,9 @@ pub(super) struct Layout {
 pub(super) struct Node {
     pub(super) name: String,
     pub(super) site: &'static str,
-    /// Where the others reach it, and who is on this machine alone.
+    /// The node's loopback address, which cluster traffic always uses.
     own: Ipv4Addr,
-    /// Where phones and browsers do.
+    /// The address for phones and browsers.
     pub(super) address: Ipv4Addr,
     sip: u16,
     api: u16,
@@ -46,7 +46,7 @@ pub(super) struct Node {
 }
 
 impl Layout {
-    /// Makes the folders.
+    /// Computes the layout and creates the directories.
     pub(super) fn of(args: &DemoArgs) -> anyhow::Result<Layout> {
         let shown = || args.dir.display().to_string();
         fs::create_dir_all(&args.dir).with_context(shown)?;
@@ -62,7 +62,8 @@ impl Layout {
                 None => Node { name, site, own, address: own, sip: SIP, api: API, media: RTP, folder },
                 Some(address) => {
                     let first = RTP.0 + before * RTP_EACH;
-                    // The port after each is that of SIP over TLS, and the first node's of the page's buttons.
+                    // Ports step by two: the port after SIP is SIP over TLS, and the one after n1's API is the demo
+                    // controls.
                     let (sip, api, media) =
                         (SIP + 2 * before, API + 2 * before, (first, first + RTP_EACH - 1));
                     Node { name, site, own, address, sip, api, media, folder }
@@ -72,34 +73,34 @@ impl Layout {
         Ok(Layout { dir, nodes, public: args.public })
     }
 
-    /// The node that makes the cluster.
+    /// The node that initialises the cluster.
     pub(super) fn first(&self) -> anyhow::Result<&Node> {
-        self.nodes.first().context("the demo has nodes")
+        self.nodes.first().context("the demo has no nodes")
     }
 
-    /// An address beside the nodes', for one of the demo's people.
+    /// An address in the nodes' subnet, for a simulated phone.
     pub(super) fn host(&self, last: u8) -> anyhow::Result<Ipv4Addr> {
         let [a, b, c, _] = self.first()?.own.octets();
         Ok(Ipv4Addr::new(a, b, c, last))
     }
 
-    /// Where the page's buttons are heard: on this machine, and by browsers elsewhere.
+    /// The local and the public listen address of the demo controls.
     pub(super) fn stages(&self) -> anyhow::Result<(SocketAddr, Option<SocketAddr>)> {
         let own = self.first()?.own;
         Ok(((own, STAGE).into(), self.public.map(|address| (address, STAGE).into())))
     }
 
-    /// The certificate of the public address, and its key.
+    /// The paths of the public address's certificate and key.
     pub(super) fn certificate(&self) -> (PathBuf, PathBuf) {
         (self.dir.join("cert.pem"), self.dir.join("key.pem"))
     }
 
-    /// Those that join it.
+    /// The nodes that join the first one.
     pub(super) fn others(&self) -> impl Iterator<Item = &Node> {
         self.nodes.iter().skip(1)
     }
 
-    /// Writes each node's config, if it isn't there.
+    /// Writes each node's configuration file, unless it exists.
     pub(super) fn write_configs(&self) -> anyhow::Result<()> {
         if let Some(address) = self.public {
             self.write_certificate(address)?;
@@ -112,14 +113,14 @@ impl Layout {
                 let what = format!("{} was made for another address", self.dir.display());
                 return Err(refused(
                     what,
-                    "take another --dir, or the --public and --subnet that it was made with",
+                    "use another --dir, or the original --public and --subnet",
                 ));
             }
         }
         Ok(())
     }
 
-    /// Nobody vouches for it: browsers ask once.
+    /// The certificate is self-signed, so browsers show a warning once.
     fn write_certificate(&self, address: Ipv4Addr) -> anyhow::Result<()> {
         let (certificate, key) = self.certificate();
         if !certificate.exists() {
@@ -130,19 +131,19 @@ impl Layout {
         Ok(())
     }
 
-    /// Says which ports are taken, if any are.
+    /// Fails, and names the ports, if any of the nodes' ports is in use.
     pub(super) fn ports_are_free(&self) -> anyhow::Result<()> {
         if let Some(address) = self.public.filter(|address| UdpSocket::bind((*address, 0)).is_err()) {
             return Err(refused(
                 format!("this machine does not have the address {address}"),
-                "`ip addr` shows those that it has",
+                "`ip addr` lists its addresses",
             ));
         }
         let taken: Vec<String> = self.nodes.iter().flat_map(Node::taken).collect();
         if taken.is_empty() {
             return Ok(());
         }
-        let todo = "end what uses them (ss -tulpn shows it), or take other addresses: --subnet 127.0.1";
+        let todo = "stop the process that uses them (see `ss -tulpn`), or use other addresses: --subnet 127.0.1";
         let shown: Vec<String> = taken.iter().take(4).cloned().collect();
         let more = if taken.len() > shown.len() {
             format!(" and {} more", taken.len() - shown.len())
@@ -166,12 +167,12 @@ impl Node {
         self.folder.join("tandem.pid")
     }
 
-    /// Whether it was made or has joined.
+    /// Whether the node has been initialised or has joined.
     pub(super) fn is_prepared(&self) -> bool {
         holds_something(&self.folder.join("data"))
     }
 
-    /// For who is on this machine.
+    /// The API's URL for clients on this machine.
     pub(super) fn api_url(&self) -> String {
         format!("http://{}:{}", self.address, self.api)
     }

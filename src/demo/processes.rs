@@ -1,4 +1,4 @@
-//! The demo's node processes: started, watched, and stopped, those restarted by hand too.
+//! Starts, monitors and stops the demo's node processes, including nodes that the user restarted manually.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::process::ExitStatusExt;
@@ -17,11 +17,10 @@ use crate::failure::refused;
 use crate::node::pid::RUNTIME_DIRECTORY;
 use crate::output::progress;
 
-/// Nodes get this long to end calls and close files; then they are killed.
+/// The time that nodes get to end calls and close files before they are killed.
 const ORDERLY: Duration = Duration::from_secs(12);
-/// Between two looks.
 const LOOK: Duration = Duration::from_millis(50);
-/// A node that is frozen stands still for so long.
+/// How long a frozen node stays stopped.
 const FROZEN: Duration = Duration::from_secs(30);
 
 /// The nodes that this demo started.
@@ -30,7 +29,7 @@ pub(super) struct Processes {
     children: Vec<(String, Child)>,
 }
 
-/// Refuses to go on while nodes of an earlier demo run on this directory.
+/// Fails if nodes of an earlier demo are still running in this directory.
 pub(super) fn none_left(layout: &Layout) -> anyhow::Result<()> {
     let running: Vec<String> = layout
         .nodes
@@ -41,7 +40,7 @@ pub(super) fn none_left(layout: &Layout) -> anyhow::Result<()> {
         return Ok(());
     }
     let what = format!("nodes of {} run already: {}", layout.dir.display(), running.join(", "));
-    Err(refused(what, "end them first: kill PROCESS"))
+    Err(refused(what, "stop them first: kill PROCESS"))
 }
 
 impl Processes {
@@ -50,19 +49,19 @@ impl Processes {
         progress(&format!("starting {} on {} ...", node.name, node.address));
         let log = OpenOptions::new().create(true).append(true).open(node.log());
         let log = log.with_context(|| node.log().display().to_string())?;
-        let program = std::env::current_exe().context("this program's own file")?;
+        let program = std::env::current_exe().context("cannot find the tandem executable")?;
         let mut command = Command::new(program);
         command.args(["node", "run", "--config"]).arg(node.config()).env_remove("TANDEM_TOKEN");
-        // Three nodes of one service would share its one pid file.
+        // Under systemd, the three nodes would otherwise share one PID file.
         command.env_remove(RUNTIME_DIRECTORY);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        // A group of its own: Ctrl-C reaches the demo alone, which stops its nodes in order.
+        // In a separate process group, the node does not get Ctrl-C. The demo stops it gracefully instead.
         let child = command.process_group(0).spawn().with_context(|| node.name.clone())?;
         self.children.push((node.name.clone(), child));
         Ok(())
     }
 
-    /// Waits for a step of the start. If a node exits meanwhile, the step fails at once, with that node's error.
+    /// Waits for a startup step. If a node exits meanwhile, the step fails at once with that node's error.
     pub(super) async fn unless_one_exits(
         &mut self,
         layout: &Layout,
@@ -89,7 +88,7 @@ impl Processes {
         }
     }
 
-    /// Tells of each node that ends, and does to them what it is told. Never returns.
+    /// Reports each node that exits, and runs the commands from the demo controls. Never returns.
     pub(super) async fn watch(&mut self, layout: &Layout, mut orders: Option<&mut Receiver<Order>>) {
         loop {
             while let Some(Ok((name, act))) = orders.as_mut().map(|orders| orders.try_recv()) {
@@ -126,14 +125,14 @@ impl Processes {
             }
             (None, Act::Start) => {
                 if let Err(error) = self.start(node) {
-                    progress(&format!("{} does not start: {error:#}", node.name));
+                    progress(&format!("cannot start {}: {error:#}", node.name));
                 }
             }
             (None, Act::Kill | Act::Freeze) | (Some(_), Act::Start) => {}
         }
     }
 
-    /// Stops every node of the directory, whoever started it.
+    /// Stops every node in the directory, including manually started ones.
     pub(super) async fn stop_all(mut self, layout: &Layout) {
         let deadline = Instant::now() + ORDERLY;
         self.signal_all(layout, Signal::TERM);
@@ -141,7 +140,7 @@ impl Processes {
             tokio::time::sleep(LOOK).await;
         }
         if self.any_runs(layout) {
-            progress("a node doesn't stop by itself and is killed");
+            progress("a node did not stop in time; killing it");
             self.signal_all(layout, Signal::KILL);
             tokio::time::sleep(LOOK).await;
         }
@@ -149,12 +148,13 @@ impl Processes {
     }
 
     fn signal_all(&mut self, layout: &Layout, with: Signal) {
-        // Guards, which forward signals to their workers; a node that was restarted by hand is known by its worker alone.
+        // Signal the watchdogs, which forward to their workers. For a manually restarted node, only the worker's PID is
+        // known.
         let own: Vec<u32> = self.children.iter().filter_map(|(_, child)| child.id()).collect();
         let by_hand = layout.nodes.iter().filter_map(running);
         let by_hand = by_hand.filter(|pid| !parent(*pid).is_some_and(|parent| own.contains(&parent)));
         own.iter().copied().chain(by_hand).for_each(|pid| signal(pid, with));
-        // One that is frozen hears nothing else.
+        // A stopped process handles SIGTERM only after SIGCONT.
         layout.nodes.iter().filter_map(running).for_each(|pid| signal(pid, Signal::CONT));
     }
 
@@ -178,13 +178,13 @@ fn last_error(node: &Node) -> Option<String> {
 
 fn how_ended(status: ExitStatus) -> String {
     match (status.signal(), status.code()) {
-        (Some(signal), _) => format!("was ended by signal {signal}"),
+        (Some(signal), _) => format!("was killed by signal {signal}"),
         (None, Some(0)) => "has stopped".to_owned(),
         (None, code) => format!("failed (status {}), see its tandem.log", code.unwrap_or_default()),
     }
 }
 
-/// The process of a node by its pid file, if that process really is a node of this folder.
+/// The PID in the node's PID file, if that process really is this node.
 fn running(node: &Node) -> Option<u32> {
     let pid: u32 = fs::read_to_string(node.pid_file()).ok()?.trim().parse().ok()?;
     let proc = PathBuf::from(format!("/proc/{pid}"));

@@ -1,5 +1,5 @@
-//! What the demo's people do when a button asks for it: fifty of them spend one pound at once, a thief has a stolen password, and a school
-//! tells its students their marks.
+//! The scenarios of the console's demo page: fifty concurrent calls on a balance of one pound, toll fraud with a stolen
+//! password, and a school's IVR that reads out exam results.
 
 use std::net::{SocketAddr, SocketAddrV4};
 use std::time::{Duration, Instant};
@@ -17,57 +17,58 @@ use tandem_state::config::Callflow;
 
 use crate::client::Client;
 
-/// Where the shows play.
+/// The addresses and the password that the scenarios use.
 #[derive(Debug, Clone)]
 pub(super) struct Scene {
-    /// Of the phones, and of the carrier that takes their calls.
+    /// The address of the simulated phones, and of the simulated carrier that answers their calls.
     pub(super) own: SocketAddrV4,
     pub(super) servers: Vec<SocketAddrV4>,
-    /// The school's server.
+    /// The address of the school's webhook server.
     pub(super) school: SocketAddr,
-    /// Of all the people here.
+    /// The password of all simulated phones.
     pub(super) password: String,
 }
 
-/// One of them.
+/// A scenario.
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Show {
-    /// Fifty calls at once against 1.00.
+    /// Fifty concurrent calls on a balance of 1.00.
     Credit,
-    /// Calls to satellites with a stolen password.
+    /// Calls to satellite numbers with a stolen password.
     Theft,
-    /// The line of a school is made, unless it is there.
+    /// Creates the school's number and call flow, unless they exist.
     Results,
 }
 
-/// What came of calls that cost money.
+/// The result of a scenario with billed calls.
 #[derive(Debug, Serialize)]
 struct Spent {
     calls: u64,
     answered: u64,
     balance: String,
     lost: String,
-    /// When the alert was there, after the first call.
+    /// The time from the first call until fraud detection blocked the extension.
     alert_ms: Option<u128>,
 }
 
-/// The tenant that pays for its calls.
+/// The prepaid tenant.
 const PREPAID: &str = "prepaid";
 const DOMAIN: &str = "prepaid.example";
 const FIRST: u64 = 1_001;
 const PEOPLE: usize = 50;
-/// What they dial: 1 leads abroad. A minute that has begun costs 0.10 to Germany, and 9.00 to a satellite.
+/// The dialled numbers, with the international prefix 1. Each started minute costs 0.10 to Germany and 9.00 to a
+/// satellite.
 const GERMANY: u64 = 14_930_123_000;
 const SATELLITE: u64 = 1_870_776_000_000;
-/// So long a call is held: what it costs is the same up to a minute.
+/// The duration of each call. Any duration up to a minute costs the same.
 const HELD: Duration = Duration::from_secs(2);
 const THIEFS_CALLS: usize = 30;
-/// So soon everything is settled.
+/// The time limit for settling all calls.
 const SETTLED: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(25);
 
-/// The school's number, and its flow.
+/// The school's number and the name of its call flow.
 const SCHOOL: &str = "700";
 const RESULTS: &str = "results";
 
@@ -90,7 +91,7 @@ impl Scene {
     async fn theft(&self, client: &Client) -> anyhow::Result<Value> {
         let before = self.open(client, "100.00").await?;
         let blocks = format!("/v1/tenants/{PREPAID}/blocks");
-        // The thief of the last time is forgiven.
+        // Lift the block from the previous run.
         let _none = client.delete(&format!("{blocks}/{FIRST}")).await;
         let begun = Instant::now();
         let options = self.options(1, SATELLITE, THIEFS_CALLS, 30.0);
@@ -118,7 +119,7 @@ impl Scene {
                 "bye": {"play": {"prompt": "goodbye"}}}});
             let number = json!({"number": SCHOOL, "to": {"flow": RESULTS}});
             let acme = json!({"name": "acme", "flows": [flow], "numbers": [number]});
-            // Callflows may ask no server inside of the provider's house, unless he lets them.
+            // Call flows may reach a private address only if the provider allows its network.
             let inner = json!([{"network": format!("{}/32", self.school.ip())}]);
             let _: Value =
                 client.post("/v1/config", &[], &json!({"tenants": [acme], "inner_networks": inner})).await?;
@@ -126,7 +127,7 @@ impl Scene {
         Ok(json!({ "number": SCHOOL }))
     }
 
-    /// The prepaid tenant has this now.
+    /// Creates or updates the prepaid tenant and sets its balance.
     async fn open(&self, client: &Client, balance: &str) -> anyhow::Result<Money> {
         let rate = |prefix: &str, per_minute: &str| json!({"prefix": prefix, "per_minute": per_minute, "increments": "60/60"});
         let people: Vec<Value> = (FIRST..).take(PEOPLE).map(|number| {
@@ -140,10 +141,10 @@ impl Scene {
                          "account": {"balance": "0.00", "rate_deck": "demo"}}],
         });
         let _: Value = client.post("/v1/config", &[], &config).await?;
-        let wanted: Money = balance.parse().ok().context("a balance")?;
+        let wanted: Money = balance.parse().ok().context("invalid balance")?;
         let difference = Money(wanted.0.saturating_sub(account(client).await?.0.0));
         if difference != Money(0) {
-            let entry = json!({"kind": "adjustment", "amount": difference, "reason": "the demo begins anew"});
+            let entry = json!({"kind": "adjustment", "amount": difference, "reason": "demo reset"});
             let _: Value = client.post(&format!("/v1/tenants/{PREPAID}/ledger"), &[], &entry).await?;
         }
         Ok(wanted)
@@ -180,15 +181,15 @@ impl Scene {
     }
 }
 
-/// The balance, and what is set aside for calls.
+/// The balance and the amount reserved for calls.
 async fn account(client: &Client) -> anyhow::Result<(Money, Money)> {
     let account: AccountView =
         client.get(&format!("/v1/tenants/{PREPAID}/account"), &[("consistent", "true")]).await?;
-    let amount = |text: &str| text.parse().ok().context("an amount");
+    let amount = |text: &str| text.parse().ok().context("invalid amount");
     Ok((amount(&account.balance)?, amount(&account.reserved)?))
 }
 
-/// Once all calls are settled.
+/// Waits until all calls are settled, and returns the result.
 async fn spent(client: &Client, before: Money, found: &Value) -> anyhow::Result<Spent> {
     let deadline = Instant::now() + SETTLED;
     let balance = loop {
@@ -209,7 +210,7 @@ async fn spent(client: &Client, before: Money, found: &Value) -> anyhow::Result<
     })
 }
 
-/// What the school says of a student.
+/// The school's webhook: returns a student's mark.
 pub(super) fn mark(question: &Value) -> Value {
     let number = question.pointer("/values/number").and_then(Value::as_str).unwrap_or_default();
     let sum: u32 = number.chars().filter_map(|digit| digit.to_digit(10)).sum();

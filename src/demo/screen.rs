@@ -1,10 +1,10 @@
-//! What a newcomer sees when the demo stands.
+//! The instructions that the demo prints when it is ready.
 
 use super::credentials::Credentials;
 use super::layout::Layout;
 use crate::output::bold;
 
-/// The screen; its first line begins with `ready`. `menu` is a number that a callflow answers.
+/// Builds the instructions. The first line starts with `ready`. `menu` is a number that routes to a call flow.
 pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&str>, console: &str) -> String {
     let sip: Vec<String> = layout.nodes.iter().map(|node| node.sip()).collect();
     let head = format!("ready: {} nodes with a quorum, SIP on {}\n\n", layout.nodes.len(), sip.join(", "));
@@ -70,7 +70,7 @@ fn failures(layout: &Layout) -> String {
             pid.display(),
             config.display()
         )
-        + &format!("  The two others go on without {name}; it comes back by itself with the same state.\n\n")
+        + &format!("  The other two nodes continue without {name}. After its restart, it rejoins and catches up.\n\n")
 }
 
 fn looking(layout: &Layout) -> String {
@@ -81,14 +81,14 @@ fn looking(layout: &Layout) -> String {
         std::env::current_exe().ok().and_then(|program| Some(program.parent()?.display().to_string()));
     let path = program.map(|folder| format!("\n  export PATH={folder}:$PATH")).unwrap_or_default();
     let token = format!("sed -n 's/.*\"admin_token\": *\"\\([^\"]*\\)\".*/\\1/p' {}", credentials.display());
-    bold("Look at it, in another terminal")
+    bold("Inspect the cluster from another terminal")
         + &path
         + &format!("\n  export TANDEM_API={}\n  export TANDEM_TOKEN=$({token})\n", apis.join(","))
         + "  tandem cluster status --watch\n  tandem registrations\n  tandem calls\n  tandem cdrs --layout classic\n"
         + &format!("  curl -s -H \"Authorization: Bearer $TANDEM_TOKEN\" {first}/v1/calls\n")
         + &format!("  curl -sN -H \"Authorization: Bearer $TANDEM_TOKEN\" {first}/v1/events\n")
         + &format!("  curl -s {first}/metrics | grep ^tandem_\n\n")
-        + "Ctrl-C ends calls and stops all nodes; the state stays.\n"
+        + "Ctrl-C ends calls and stops all nodes; the data is kept.\n"
 }
 
 #[cfg(test)]

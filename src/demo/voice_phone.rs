@@ -1,4 +1,4 @@
-//! The colleague of the demo: he calls whoever opens the link, and talks.
+//! The demo's simulated colleague: a phone that calls each browser that opens the console link, and plays a recording.
 
 use std::time::Duration;
 
@@ -14,18 +14,18 @@ use super::credentials::{Credentials, Login};
 use super::layout::Layout;
 use crate::client::Client;
 
-/// Whose phone is in the browser, and who calls there.
+/// The extensions of the browser phone and of the colleague.
 const GUEST: &str = "103";
 const COLLEAGUE: &str = "104";
-/// By which he logs in.
+/// The user that the link logs in.
 const READER: &str = "you@demo.example";
-/// The last part of his own address.
+/// The last octet of the colleague's address.
 const HOST: u8 = 104;
-/// Between two looks for the guest.
+/// The interval for polling the browser's registration.
 const LOOK: Duration = Duration::from_millis(300);
 const VOICE: &[u8] = include_bytes!("../../prompts/en/colleague.wav");
 
-/// A link that logs somebody in, once; with the URL of the first node.
+/// Creates a single-use console login link, with the first node's URL.
 pub(super) async fn link(
     layout: &Layout,
     credentials: &Credentials,
@@ -36,7 +36,7 @@ pub(super) async fn link(
     let url = layout.first()?.api_url();
     let client = Client::new(&url, credentials.admin_token.clone())?;
     let body = if is_made_up {
-        // Whoever looks at the demo is its operator, and has a phone.
+        // The demo's user is an operator and has an extension.
         let (tenant, extension) = (&guest.tenant, &guest.number);
         let reader = json!({"email": READER, "name": "You", "role": "operator", "tenant": tenant, "extension": extension});
         let _: Value = client.post("/v1/config", &[], &json!({"users": [reader]})).await?;
@@ -44,7 +44,7 @@ pub(super) async fn link(
     } else {
         json!({"tenant": guest.tenant, "extension": guest.number, "once": true})
     };
-    let made: NewTokenView = client.post("/v1/tokens", &[], &body).await.context("a link to the console")?;
+    let made: NewTokenView = client.post("/v1/tokens", &[], &body).await.context("cannot create a token")?;
     Ok(made.url)
 }
 
@@ -52,7 +52,7 @@ fn find<'a>(credentials: &'a Credentials, number: &str) -> Option<&'a Login> {
     credentials.extensions.iter().find(|login| login.number == number)
 }
 
-/// Calls the guest's browser whenever it is opened, until this is dropped.
+/// Calls each newly registered browser, until this future is dropped.
 pub(super) async fn call_guests(layout: &Layout, credentials: &Credentials) -> anyhow::Result<()> {
     let Some((colleague, guest)) = find(credentials, COLLEAGUE).zip(find(credentials, GUEST)) else {
         return Ok(());
@@ -77,7 +77,7 @@ pub(super) async fn call_guests(layout: &Layout, credentials: &Credentials) -> a
 }
 
 fn start(layout: &Layout, login: &Login) -> anyhow::Result<AtWork> {
-    let samples = audio::of_wav(VOICE).context("the colleague's voice")?;
+    let samples = audio::of_wav(VOICE).context("invalid colleague.wav")?;
     let colleague = Colleague {
         number: login.number.clone(),
         domain: login.domain.clone(),
@@ -86,5 +86,5 @@ fn start(layout: &Layout, login: &Login) -> anyhow::Result<AtWork> {
         servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
         voice: samples.into_iter().map(|sample| Law::Mu.encode(sample)).collect(),
     };
-    colleague.start().context("the colleague's phone")
+    colleague.start().context("cannot start the phone")
 }

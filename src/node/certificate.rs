@@ -1,4 +1,5 @@
-//! The certificate by which phones and browsers know this node: of its files, read again when they change, or of the cluster's own CA.
+//! The TLS certificate that this node presents to phones and browsers. It comes from PEM files, which are reloaded when
+//! they change, or from the cluster's CA.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,17 +16,18 @@ use tandem_cluster::Cluster;
 use crate::config::{Config, Tls};
 use crate::failure::refused;
 
-/// How often is looked whether there is another one.
+/// The interval for checking whether the certificate has changed.
 const LOOK: Duration = Duration::from_secs(5);
 
-/// A chain and its key, as they were read.
+/// A certificate chain and its key, unparsed.
 #[derive(Clone, PartialEq, Eq)]
 enum Read {
     Pem(Vec<u8>, Vec<u8>),
     Der(Vec<Vec<u8>>, Vec<u8>),
 }
 
-/// Reads it, and keeps it as it is said from now on. A change that can't be used is told, and the former one stays.
+/// Loads the certificate and starts reloading it. If a new one is invalid, the node logs an error and keeps the old
+/// one.
 pub(super) fn kept(config: &Config, cluster: &Cluster, services: &Services) -> anyhow::Result<Certificate> {
     let certificate = Certificate::default();
     if config.sip_tls.is_empty() && config.tls.is_none() {
@@ -33,7 +35,7 @@ pub(super) fn kept(config: &Config, cluster: &Cluster, services: &Services) -> a
     }
     let used = read(config.tls.as_ref(), cluster)?;
     put(&certificate, used.clone())
-        .map_err(|error| refused(error.to_string(), "look at [tls] in the config"))?;
+        .map_err(|error| refused(error.to_string(), "check [tls] in the configuration file"))?;
     let (config, cluster, kept) = (config.tls.clone(), cluster.clone(), certificate.clone());
     services
         .spawn("certificate", move || reload(config.clone(), cluster.clone(), kept.clone(), used.clone()));
@@ -48,14 +50,14 @@ async fn reload(config: Option<Tls>, cluster: Cluster, kept: Certificate, mut us
             Ok(now) if now != used => now,
             Ok(_) => continue,
             Err(error) => {
-                tracing::warn!(error = format!("{error:#}"), "the certificate stays as it was read last");
+                tracing::warn!(error = format!("{error:#}"), "cannot reload the certificate");
                 continue;
             }
         };
         used = now.clone();
         match put(&kept, now) {
-            Ok(()) => tracing::info!("phones and browsers are shown another certificate from now on"),
-            Err(error) => tracing::error!(%error, "the new certificate can't be used: the former one stays"),
+            Ok(()) => tracing::info!("reloaded the TLS certificate"),
+            Err(error) => tracing::error!(%error, "the new certificate is invalid: keeping the previous one"),
         }
     }
 }
@@ -66,7 +68,7 @@ fn read(tls: Option<&Tls>, cluster: &Cluster) -> anyhow::Result<Read> {
         return Ok(Read::Der(chain, key));
     };
     let file = |path: &Path| {
-        let todo = "tls.certificate and tls.key in the config name PEM files that the node may read";
+        let todo = "tls.certificate and tls.key must be PEM files that the node can read";
         std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), todo))
     };
     Ok(Read::Pem(file(certificate)?, file(key)?))

@@ -1,10 +1,14 @@
-//! The fault switch of test builds (`--features faults`): a socket in the data directory that takes one order a line.
+//! Fault injection for test builds (`--features faults`, off by default and in releases). A Unix socket in the data
+//! directory accepts one command per line:
 //!
-//! `panic CALL` makes the actor of that call panic at its next step, `panic follower` the one that follows the log. `disk full`, `disk slow MS`, `disk eio COUNT` and
-//! `disk ok` are the faults of the node's disk; `power`, or `power TORN`, ends the process at once and takes what was never
-//! synced with it, but for the first TORN bytes of each file's tail. `cut NODE`, `cut-in NODE`, `cut-out NODE`, `delay NODE
-//! MS`, `loss NODE PERCENT`, `rate NODE KBIT` and `heal` are the faults of the ways to other nodes; `clock MS` sets the wall
-//! clock off. `panic service NAME` makes a background service panic. Never in a release: the feature is off by default.
+//! - `panic CALL` makes that call's actor panic at its next step. `panic follower` does so for the actor that follows
+//!   the Raft log, and `panic service NAME` for a background service.
+//! - `disk full`, `disk slow MS` and `disk eio COUNT` inject disk faults. `disk ok` clears them.
+//! - `power` or `power TORN` simulates a power cut. The process exits and unsynced data is lost, except for the first
+//!   TORN bytes of each file's tail.
+//! - `cut NODE`, `cut-in NODE`, `cut-out NODE`, `delay NODE MS`, `loss NODE PERCENT` and `rate NODE KBIT` inject faults
+//!   on the link to another node. `heal` clears them.
+//! - `clock MS` offsets the wall clock.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -79,7 +83,7 @@ async fn answer(
 
 fn power_cut(disk: &Faults, torn: u64) -> ! {
     let cut = disk.cut_power(torn);
-    tracing::warn!(?cut, "a test cuts the power");
+    tracing::warn!(?cut, "injected a power cut");
     std::process::exit(86)
 }
 
@@ -101,7 +105,7 @@ fn way_changed(fault: &str, node: Option<NodeId>, size: Option<&&str>) -> bool {
         ("rate", Some(kbit)) => set_link_fault(node, |link| link.rate_kbit = kbit),
         _ => return false,
     }
-    tracing::warn!(%node, fault, size, "a test changes the way to a node");
+    tracing::warn!(%node, fault, size, "injected a link fault");
     true
 }
 

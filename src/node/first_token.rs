@@ -1,6 +1,6 @@
-//! The first operator's token: drawn offline by `cluster init`, known to the cluster once its first node runs.
+//! The first operator token. `cluster init` generates it offline, and the first node commits it when it starts.
 //!
-//! Between the two its SHA-256 lies in the data directory, and goes with it; the token itself is on no disk of the node.
+//! In between, its SHA-256 hash is stored in the data directory. The node never stores the token itself.
 
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -16,9 +16,9 @@ use tandem_state::{ClusterTime, Command, Principal};
 use crate::config::Config;
 use crate::failure::refused;
 
-/// Its public name.
+/// The token's public ID.
 const ID: &str = "admin";
-/// Without a quorum the hand-over is tried again after this.
+/// The retry delay while there is no quorum.
 const AGAIN: Duration = Duration::from_millis(200);
 
 #[derive(Serialize, Deserialize)]
@@ -27,14 +27,14 @@ struct Kept {
     sha256: [u8; 32],
 }
 
-/// A fresh operator's token with its hash.
+/// Generates an operator token and returns it with its hash.
 pub(crate) fn draw() -> anyhow::Result<(String, [u8; 32])> {
     let drawn = tandem_api::token::generate(ID.to_owned(), ClusterTime::default());
-    let (secret, token) = drawn.map_err(|_| refused("the system gives no random bytes", ""))?;
+    let (secret, token) = drawn.map_err(|_| refused("the system's random source failed", ""))?;
     Ok((secret, token.hash))
 }
 
-/// Lays the hash into the data directory.
+/// Stores the hash in the data directory.
 pub(crate) fn keep(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
     let text = serde_json::to_string(&Kept { id: ID.to_owned(), sha256: hash })?;
     let mut options = OpenOptions::new();
@@ -43,7 +43,7 @@ pub(crate) fn keep(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
     file.sync_all()
 }
 
-/// Tells the cluster of the token, if that hasn't been done; keeps trying until there is a quorum.
+/// Commits the stored token, if there is one. Retries until there is a quorum.
 pub(crate) async fn hand_over(config: Config, cluster: Cluster) {
     let path = path(&config);
     let Some(kept) = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Kept>(&bytes).ok())
@@ -58,11 +58,11 @@ pub(crate) async fn hand_over(config: Config, cluster: Cluster) {
         tracing::debug!(%error, "the first token waits for a quorum");
         tokio::time::sleep(AGAIN).await;
     }
-    // A refusal says that a token of this name exists: an earlier start was cut off after its proposal.
+    // If the command was refused, the token already exists: an earlier run stopped after proposing it.
     if let Err(error) = std::fs::remove_file(&path) {
-        tracing::warn!(%error, path = %path.display(), "the first token's hash stays on disk");
+        tracing::warn!(%error, path = %path.display(), "cannot delete the first token's hash");
     }
-    tracing::info!("the first operator's token is known to the cluster");
+    tracing::info!("committed the first operator token");
 }
 
 fn path(config: &Config) -> PathBuf {

@@ -1,26 +1,27 @@
-//! What the system allows a node, and how that is shared: what strangers open on one side leaves the others enough.
+//! Divides the open-files limit among calls, SIP connections and API connections, so that a flood of one kind cannot
+//! starve the others.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// How many of each may be open at once.
+/// The limit for each kind of file descriptor user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Shares {
-    /// Calls, each with four sockets for its sound.
+    /// Concurrent calls. Each has four media sockets.
     pub(super) calls: usize,
-    /// Connections of phones.
+    /// SIP connections.
     pub(super) phones: usize,
-    /// Connections to the API.
+    /// API connections.
     pub(super) api: usize,
 }
 
-/// Calls that one node takes at most; the next is answered 503.
+/// The maximum number of calls on one node. Further calls get 503.
 const CALLS_MAX: usize = 4_000;
 /// Two thirds of 100,000 phones: three nodes' share while one of them is down.
 const PHONES_MAX: usize = 66_000;
 const API_MAX: usize = 1_024;
 
 impl Shares {
-    /// Of so many open files. What is left is for the other nodes and the disk.
+    /// Divides a limit of `files` descriptors. The remainder is for cluster connections and disk files.
     pub(super) fn of(files: u64) -> Shares {
         let share = |percent: u64| usize::try_from(files / 100 * percent).unwrap_or(usize::MAX).max(4);
         Shares {
@@ -31,12 +32,12 @@ impl Shares {
     }
 }
 
-/// Raises the open-files limit as far as this process may; gives what holds now.
+/// Raises the open-files limit to the hard limit. Returns the resulting limit.
 pub(super) fn raise_open_files() -> u64 {
     let now = getrlimit(Resource::Nofile);
     let wanted = Rlimit { current: now.maximum, maximum: now.maximum };
     if let Err(error) = setrlimit(Resource::Nofile, wanted) {
-        tracing::warn!(%error, "the open-files limit can't be raised");
+        tracing::warn!(%error, "cannot raise the open-files limit");
     }
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }

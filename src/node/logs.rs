@@ -1,4 +1,5 @@
-//! The log: standard error, level by RUST_LOG. One event is one line, whatever a phone put into it, and nodes have their names there.
+//! Logging to standard error, filtered by RUST_LOG. Control characters are escaped, so that input from a phone cannot
+//! forge a line. Node IDs are replaced with node names.
 
 use std::fmt;
 use std::io::IsTerminal;
@@ -15,7 +16,7 @@ use tracing_subscriber::{EnvFilter, field::RecordFields};
 
 use crate::output::{plain, plain_lines};
 
-/// Begins to log.
+/// Installs the logger.
 pub(super) fn start(json: bool) {
     let filter = EnvFilter::try_from_default_env()
         .unwrap_or_else(|_| EnvFilter::new("info,openraft=error,ractor=warn"));
@@ -35,12 +36,12 @@ fn log(
     }
 }
 
-/// Nodes' ids, as they are written, with their names.
+/// Pairs of a formatted node ID and the node's name.
 static NAMES: RwLock<Vec<(String, String)>> = RwLock::new(Vec::new());
-/// How often is looked whether there are others.
+/// The interval for refreshing the names.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// From now on the log names nodes by their names.
+/// Keeps the table of node names up to date.
 pub(super) async fn name_nodes(cluster: Cluster) {
     loop {
         let view = cluster.view();
@@ -59,7 +60,7 @@ fn named(text: String) -> String {
     known.into_iter().fold(text, |text, (id, name)| renamed(&text, id, name))
 }
 
-/// Ids of calls begin with the id of the node that made them, and stay as they are.
+/// Replaces `id` where it is a whole word. Call IDs start with a node ID and must stay unchanged.
 fn renamed(text: &str, id: &str, name: &str) -> String {
     let mut parts = text.split(id).peekable();
     let mut renamed = String::with_capacity(text.len());
@@ -76,7 +77,7 @@ fn renamed(text: &str, id: &str, name: &str) -> String {
     renamed
 }
 
-/// The fields of an event or span, its message among them.
+/// Formats the fields of an event or span, including the message, with control characters escaped.
 struct PlainFields;
 
 impl<'writer> FormatFields<'writer> for PlainFields {
@@ -87,7 +88,7 @@ impl<'writer> FormatFields<'writer> for PlainFields {
     }
 }
 
-/// JSON escapes line ends itself, and leaves others that a terminal obeys.
+/// JSON escapes line breaks, but not every control character that a terminal interprets. This format escapes the rest.
 struct PlainJson(Format<Json>);
 
 impl<S, N> FormatEvent<S, N> for PlainJson
@@ -135,7 +136,7 @@ mod tests {
         String::from_utf8(kept.0.lock().unwrap().clone()).unwrap()
     }
 
-    /// What a phone dialled: a line of its own making, and what a terminal obeys.
+    /// A dialled number with a forged log line and terminal escape sequences.
     const DIALLED: &str = "0\r\n2026-01-01T00:00:00Z  WARN n2 is down\u{1b}[31m\u{9b}2J";
 
     #[test]

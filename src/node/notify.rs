@@ -1,10 +1,10 @@
-//! What systemd is told, if it started this process.
+//! Notifications to systemd (`sd_notify`), if it started this process.
 
 use std::time::Duration;
 
 use sd_notify::NotifyState;
 
-/// The node works; from now on systemd's watchdog is fed.
+/// Reports readiness and starts feeding systemd's watchdog.
 pub(super) fn ready() {
     tell(NotifyState::Ready);
     if let Some(limit) = sd_notify::watchdog_enabled() {
@@ -12,12 +12,12 @@ pub(super) fn ready() {
     }
 }
 
-/// The node is stopping.
+/// Reports that the node is stopping.
 pub(super) fn stopping() {
     tell(NotifyState::Stopping);
 }
 
-/// Runs on the runtime that the node runs on: when that hangs, so does this.
+/// Runs on the node's runtime, so the keep-alives stop if that runtime hangs.
 async fn feed(every: Duration) {
     loop {
         tell(NotifyState::Watchdog);
@@ -27,6 +27,6 @@ async fn feed(every: Duration) {
 
 fn tell(state: NotifyState<'_>) {
     if let Err(error) = sd_notify::notify(&[state]) {
-        tracing::debug!(%error, "systemd can't be told");
+        tracing::debug!(%error, "cannot notify systemd");
     }
 }

@@ -1,5 +1,5 @@
-//! `tandem.pid`: the process that speaks SIP. It lies in the service's runtime directory, which systemd makes and names;
-//! without one beside the config.
+//! `tandem.pid`, which holds the worker's PID. It is in systemd's runtime directory if there is one, and otherwise next
+//! to the configuration file.
 
 use std::ffi::OsString;
 use std::fs;
@@ -10,24 +10,24 @@ use crate::config::Config;
 
 /// The file's name.
 const NAME: &str = "tandem.pid";
-/// What systemd sets for a unit with `RuntimeDirectory=`; several directories are separated by colons.
+/// systemd sets this variable for a unit with `RuntimeDirectory=`. Colons separate several directories.
 pub(crate) const RUNTIME_DIRECTORY: &str = "RUNTIME_DIRECTORY";
 
-/// The written file; removed when dropped, if it is still this process's.
+/// The PID file. Dropping it deletes the file if it still holds this process's PID.
 #[derive(Debug)]
 pub(super) struct PidFile {
     path: PathBuf,
 }
 
 impl PidFile {
-    /// Writes this process's id. A node works without the file, as where its config's directory is not its own.
+    /// Writes this process's PID. A failure, such as a read-only configuration directory, is only logged.
     pub(super) fn write(config: &Config) -> Option<PidFile> {
         let folder = runtime_directory(std::env::var_os(RUNTIME_DIRECTORY));
         let path = folder.unwrap_or_else(|| config.folder().to_owned()).join(NAME);
         match write(&path) {
             Ok(()) => Some(PidFile { path }),
             Err(error) => {
-                tracing::warn!(%error, path = %path.display(), "no pid file: set RUNTIME_DIRECTORY to a directory of the node's own");
+                tracing::warn!(%error, path = %path.display(), "no pid file: set RUNTIME_DIRECTORY to a writable directory");
                 None
             }
         }
@@ -46,7 +46,7 @@ fn runtime_directory(given: Option<OsString>) -> Option<PathBuf> {
     std::env::split_paths(&given?).find(|path| path.is_absolute())
 }
 
-/// All at once: a reader never sees half a number.
+/// Writes atomically, so that a reader never sees a partial number.
 fn write(path: &Path) -> io::Result<()> {
     let id = std::process::id();
     let draft = path.with_extension(format!("pid.{id}"));

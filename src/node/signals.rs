@@ -1,15 +1,15 @@
-//! SIGTERM and SIGINT: the first asks for an orderly end, the second for an end.
+//! SIGTERM and SIGINT. The first signal starts a graceful shutdown, and the second exits immediately.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Both signals.
+/// Listeners for both signals.
 pub(crate) struct Signals {
     terminate: Signal,
     interrupt: Signal,
 }
 
 impl Signals {
-    /// From now on neither ends the process by itself.
+    /// Installs the handlers, so that neither signal terminates the process by default.
     pub(crate) fn listen() -> std::io::Result<Signals> {
         Ok(Signals {
             terminate: signal(SignalKind::terminate())?,
@@ -17,7 +17,7 @@ impl Signals {
         })
     }
 
-    /// Waits for one of them.
+    /// Waits for either signal.
     pub(crate) async fn next(&mut self) {
         tokio::select! {
             _ = self.terminate.recv() => (),
@@ -25,7 +25,7 @@ impl Signals {
         }
     }
 
-    /// Ends the process at the next one.
+    /// Exits the process on the next signal.
     pub(crate) async fn next_ends_all(mut self) {
         self.next().await;
         tracing::warn!("stopped at once by a second signal");

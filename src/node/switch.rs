@@ -1,4 +1,4 @@
-//! The switch of this node: started, shown to the API, stopped.
+//! Starts and stops this node's switch, and adapts it to the API's `Switch` trait.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -16,10 +16,10 @@ use tandem_state::{Binding, CallId, Cdr, Principal, Role, TenantId};
 use crate::config::Config;
 use crate::node::limits::Shares;
 
-/// Calls get this long to end with their CDRs when the node stops.
+/// The time that calls get at shutdown to end and commit their CDRs.
 const CALLS_END: Duration = Duration::from_secs(4);
 
-/// The switch, which starts once the cluster has heard of this node.
+/// The switch. It starts once the cluster has committed this node's start.
 pub(super) struct Switch {
     shown: Arc<Shown>,
     services: Services,
@@ -56,7 +56,7 @@ fn switch_config(
 }
 
 impl Switch {
-    /// Not started yet.
+    /// Creates the switch without starting it.
     pub(super) fn new(
         cluster: &Cluster,
         services: Services,
@@ -87,12 +87,12 @@ impl Switch {
         Ok(())
     }
 
-    /// The switch as the API sees it.
+    /// The API's handle to the switch.
     pub(super) fn for_api(&self) -> Arc<dyn tandem_api::Switch> {
         Arc::clone(&self.shown) as Arc<dyn tandem_api::Switch>
     }
 
-    /// Takes no new work, ends calls, waits for their CDRs.
+    /// Refuses new work, ends calls and waits for their CDRs.
     pub(super) async fn stop(self) {
         if let Some(running) = self.shown.running.get() {
             running.shutdown(CALLS_END).await;
@@ -149,7 +149,7 @@ impl tandem_api::Switch for Shown {
         }
         match self.running.get() {
             Some(running) => running.readiness(),
-            None => Err("the cluster doesn't know of this start yet".to_owned()),
+            None => Err("the cluster has not committed this node's start yet".to_owned()),
         }
     }
 

@@ -1,11 +1,11 @@
-//! The guard of a node: a small process that starts the worker, waits for it, and tells the other members when the kernel
-//! has reaped it, so that its calls go on elsewhere at once. It forwards signals, never starts the worker again, and ends
-//! with the worker's status.
+//! The watchdog: a small process that starts the worker and waits for it. When the worker dies, the watchdog sends an
+//! exit notice to the other members, so that they take over its calls immediately. It forwards signals, never restarts
+//! the worker, and exits with the worker's status.
 //!
-//! It also has the service addresses on this machine's interface, for as long as the worker may hold them ([`addresses`]).
+//! It also keeps the service addresses on this machine's interface while the worker may hold them ([`addresses`]).
 //!
-//! The worker dies with its guard (which the others then take for silence), so that nobody ever speaks for a node of whose
-//! end nobody would hear.
+//! The kernel kills the worker if the watchdog dies, so a worker never runs without a watchdog to report its death. In
+//! that case the other members wait for its lease to expire.
 
 use std::io;
 use std::net::IpAddr;
@@ -35,16 +35,16 @@ use super::signals::Signals;
 use crate::config::Config;
 use crate::failure::refused;
 
-/// The notice is given up after this.
+/// The timeout for delivering the exit notice.
 const NOTICE: Duration = Duration::from_secs(1);
-/// How often the worker says until when it may hold its addresses, and looks whether its testament has to change.
+/// The interval at which the worker reports its addresses and lease, and updates its exit notice.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// Runs a node's worker, and ends as it ends.
+/// Runs a node's worker and exits with its status.
 pub(super) fn run(path: &Path, log_json: bool) -> anyhow::Result<()> {
     let config = Config::load(path)?;
     logs::start(log_json);
-    // One thread, the main one: the worker's death signal is bound to the thread that starts it.
+    // Use only the main thread: the parent-death signal is tied to the thread that spawns the worker.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let status = runtime.block_on(watch(&config, log_json))?;
     std::process::exit(status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)))
@@ -70,18 +70,18 @@ async fn watch(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus> {
             () = addresses.due() => addresses.tend().await,
         }
     };
-    // Before anybody is told: who has them next finds them free.
+    // Release the addresses before sending the notice, so that they are free for the next holder.
     addresses.leave_all().await;
     hear(&here, &mut testament);
     if let Some(testament) = testament.filter(|_| !status.success()) {
         let told = tell_death(&config.data, testament, NOTICE).await;
-        tracing::error!(%status, told, "the node's worker has ended, and so many members were told");
+        tracing::error!(%status, told, "the node's worker has ended; sent the exit notice to the other members");
     }
     addresses.finish().await;
     Ok(status)
 }
 
-/// Takes all that the worker said: its last testament is kept, and what it holds is given.
+/// Reads all pending messages from the worker. Stores the latest exit notice and returns the latest address report.
 fn hear(worker: &tokio::net::UnixDatagram, testament: &mut Option<Testament>) -> Option<Held> {
     let mut buffer = vec![0; WORD_MAX];
     let mut held = None;
@@ -102,9 +102,9 @@ fn start(config: &Config, log_json: bool, socket: UnixDatagram) -> io::Result<Ch
     if log_json {
         command.arg("--log-json");
     }
-    // systemd's watchdog names this process; it is the worker that feeds it.
+    // `WATCHDOG_PID` names this process, but the worker feeds systemd's watchdog.
     command.env_remove("WATCHDOG_PID");
-    // A group of its own: a terminal's Ctrl-C reaches the guard alone, which forwards it once.
+    // In a separate process group, the worker does not get the terminal's Ctrl-C. The watchdog forwards it once.
     command.stdin(OwnedFd::from(socket)).process_group(0).spawn()
 }
 
@@ -115,23 +115,23 @@ fn forward(worker: &Child) {
     }
 }
 
-/// How each word of the worker begins, and how long it is at most: a few members and their addresses.
+/// The first byte of each message from the worker, and the maximum message size.
 const TESTAMENT: u8 = b'T';
 const HELD: u8 = b'A';
 const WORD_MAX: usize = 64 * 1024;
 
-/// The worker binds its life to its guard's.
+/// Makes the kernel kill this worker when its watchdog dies.
 pub(super) fn be_guarded(by: u32) -> anyhow::Result<()> {
-    set_parent_process_death_signal(Some(Signal::KILL)).context("the death signal")?;
-    // The guard may have died before that.
+    set_parent_process_death_signal(Some(Signal::KILL)).context("cannot set PR_SET_PDEATHSIG")?;
+    // The watchdog may have died before the signal was set.
     let parent = getppid().map(|pid| pid.as_raw_nonzero().get());
     if parent.and_then(|pid| u32::try_from(pid).ok()) == Some(by) {
         return Ok(());
     }
-    Err(refused("the guard of this process is gone", "start the node by `tandem node run --config FILE`"))
+    Err(refused("this worker's watchdog is gone", "start the node with `tandem node run --config FILE`"))
 }
 
-/// What the worker tells its guard.
+/// The worker's channel to its watchdog.
 #[derive(Clone)]
 pub(super) struct ToGuard {
     guard: Arc<UnixDatagram>,
@@ -142,13 +142,13 @@ pub(super) struct ToGuard {
 impl ToGuard {
     pub(super) fn new(cluster: Cluster) -> io::Result<ToGuard> {
         let guard = UnixDatagram::from(io::stdin().as_fd().try_clone_to_owned()?);
-        // A guard that stands still holds nobody up.
+        // A stalled watchdog must not block the worker.
         guard.set_nonblocking(true)?;
         Ok(ToGuard { guard: Arc::new(guard), cluster, left: None })
     }
 
-    /// Leaves with the guard what it needs for a notice, and says which addresses it shall have on the interface, until these are no
-    /// longer wanted.
+    /// Keeps the watchdog supplied with the current exit notice and the service addresses to hold. Returns when the
+    /// sender of `wanted` is dropped.
     pub(super) async fn speak(mut self, mut wanted: watch::Receiver<Vec<IpAddr>>) {
         loop {
             let testament = self.cluster.testament();

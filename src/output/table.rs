@@ -1,13 +1,13 @@
-//! Tables without lines: columns as wide as what is seen in them.
+//! Borderless tables. Each column is as wide as the display width of its widest cell.
 
 use unicode_width::UnicodeWidthStr;
 
 use super::{bold, plain};
 
-/// Between two columns.
+/// The spaces between two columns.
 const GAP: usize = 2;
 
-/// What stands in a row's column. Text from outside can't break out of it.
+/// A table cell. Control characters are escaped, so that untrusted text cannot break the layout.
 #[derive(Debug, Clone)]
 pub(crate) struct Cell {
     text: String,
@@ -15,12 +15,12 @@ pub(crate) struct Cell {
 }
 
 impl Cell {
-    /// What a terminal shows in bold.
+    /// A cell in bold.
     pub(crate) fn bold(text: &str) -> Cell {
         Cell { text: plain(text), bold: true }
     }
 
-    /// The cell, and blanks up to where the next column begins.
+    /// The cell's text, padded up to the next column.
     fn padded(&self, width: usize) -> String {
         let shown = if self.bold { bold(&self.text) } else { self.text.clone() };
         shown + &" ".repeat(GAP + width.saturating_sub(self.text.width()))
@@ -41,7 +41,7 @@ pub(crate) fn table<const N: usize, C: Into<Cell>>(
     columns(head.into_iter().collect(), rows.map(|row| row.map(Into::into).into()))
 }
 
-/// [`table`] where only the rows tell how many columns there are.
+/// Like [`table`], for a number of columns that is known only at run time.
 pub(crate) fn columns(head: Vec<&str>, rows: impl Iterator<Item = Vec<Cell>>) -> String {
     let mut widths = vec![0; head.len()];
     let head = head.into_iter().map(Cell::bold).collect();

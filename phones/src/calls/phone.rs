@@ -1,4 +1,4 @@
-//! What the phones of a call run do: place, answer, acknowledge, end, and answer whatever else is asked of them.
+//! The user agent of a call run: it places, answers, acknowledges and ends calls, and responds to other requests.
 
 use super::{Due, Ends, Run};
 use crate::digest::{Algorithm, Challenge};
@@ -22,7 +22,7 @@ impl Run<'_> {
         }
     }
 
-    /// A caller places its call.
+    /// Places the call of a pair.
     pub(super) fn call(&mut self, pair: usize) {
         let from = format!("sip:{}@{}", self.options.callers.number(pair), self.options.callers.domain);
         let (callees, prefix) = (&self.options.callees, &self.options.prefix);
@@ -73,7 +73,7 @@ impl Run<'_> {
         self.send(index, "INVITE", |request| request.with("Contact", &contact).with_sdp(&sdp));
     }
 
-    /// Sends a request in the leg's dialog, with credentials once it was challenged.
+    /// Sends a request in the leg's dialog. Adds credentials if the leg has been challenged.
     fn send(&mut self, index: usize, method: &str, complete: impl FnOnce(Message) -> Message) {
         let Some(leg) = self.legs.get_mut(index) else { return };
         let mut request = complete(leg.request(method));
@@ -99,7 +99,7 @@ impl Run<'_> {
         audio_sdp(address, 1, "sendrecv")
     }
 
-    /// Talks to whom this description is of.
+    /// Starts to send RTP to the address in the SDP. Returns `false` if the SDP has no audio.
     fn talk_to(&self, index: usize, sdp: &str) -> bool {
         let Some(to) = audio_address(sdp) else { return false };
         if let (Some(leg), Some(media), Some(way)) = (self.legs.get(index), &self.media, Way::of(sdp)) {
@@ -223,7 +223,7 @@ impl Run<'_> {
         }
     }
 
-    /// A dialog is over for who sends its BYE (RFC 3261 section 15).
+    /// A dialog ends for a UA as soon as that UA sends BYE (RFC 3261 section 15).
     fn is_over(&self, index: usize) -> bool {
         self.legs.get(index).is_some_and(|leg| matches!(leg.phase, Phase::Ending | Phase::Over))
     }
@@ -283,7 +283,7 @@ impl Run<'_> {
         }
     }
 
-    /// The 200 goes out until its ACK comes (section 13.3.1.4).
+    /// Retransmits the 200 OK until the ACK arrives (RFC 3261 section 13.3.1.4).
     fn repeat(&mut self, index: usize) {
         let Some(leg) = self.legs.get_mut(index) else { return };
         let Some((bytes, to, times)) = &mut leg.unacknowledged else { return };
@@ -304,7 +304,7 @@ impl Run<'_> {
         }
     }
 
-    /// A re-INVITE or UPDATE moves the sound.
+    /// Answers a re-INVITE or UPDATE, and sends RTP to the new address.
     fn renegotiate(&mut self, index: usize, message: &Message, from: SocketAddrV4) {
         let Some(leg) = self.legs.get_mut(index) else { return };
         leg.refresh(message);
@@ -358,7 +358,7 @@ impl Run<'_> {
         self.fail_leg(owner, &format!("{method}: timeout"));
     }
 
-    /// One side, by the options, ends a call.
+    /// Sends BYE from the side that the options select.
     pub(super) fn hang_up(&mut self, pair: usize) {
         let Some(state) = self.pairs.get_mut(pair) else { return };
         let (Some(caller), false) = (state.caller, state.ending) else { return };
@@ -388,7 +388,7 @@ impl Run<'_> {
         self.finish(pair, Some(cause));
     }
 
-    /// One leg is over; with the second the call is.
+    /// Ends one leg. The call is finished when both legs have ended.
     fn over(&mut self, index: usize) {
         self.talk(index, None);
         let Some(leg) = self.legs.get_mut(index) else { return };

@@ -1,5 +1,5 @@
-//! Phones that are browsers to the switch: they say by ICE which way they are reached (RFC 8445), agree with it on keys by a DTLS handshake
-//! (RFC 5764), and encrypt their sound. One thread does that for all of them.
+//! WebRTC phones: ICE connectivity checks (RFC 8445) and DTLS-SRTP key agreement (RFC 5764). One thread serves all of
+//! them.
 
 use std::collections::HashMap;
 use std::io;
@@ -17,25 +17,25 @@ use tandem_media::srtp::{Keys, Srtp, Suite};
 
 use super::Side;
 
-/// What the switch says of its side.
+/// The server's media address and ICE credentials.
 #[derive(Debug, Clone)]
 pub struct Way {
     to: SocketAddrV4,
     theirs: Credentials,
 }
 
-/// What a phone has to see to.
+/// Input for the WebRTC thread.
 pub(super) enum News {
-    /// The switch has said where it is.
+    /// The server's SDP has arrived.
     Found(usize, Way),
-    /// A datagram that is no sound.
+    /// A STUN or DTLS datagram has arrived.
     Came(usize, Vec<u8>),
 }
 
-/// One name for all: who it is, the certificate says.
+/// All phones use the same ICE credentials.
 const UFRAG: &str = "phone";
 const PASSWORD: &str = "a password of 22 octets";
-/// Until the first is answered, checks go out so often; after that as Chromium sends them.
+/// The interval of ICE checks until the first response. After that, the phones use Chromium's interval.
 const EAGER: Duration = Duration::from_millis(50);
 const STEADY: Duration = Duration::from_millis(2_500);
 const LOOK: Duration = Duration::from_millis(10);
@@ -45,7 +45,7 @@ struct Identity {
     key: Vec<u8>,
 }
 
-/// Of all phones of this process.
+/// The DTLS certificate that all phones in this process share.
 fn identity() -> &'static Identity {
     static IDENTITY: OnceLock<Identity> = OnceLock::new();
     IDENTITY.get_or_init(|| {
@@ -56,7 +56,7 @@ fn identity() -> &'static Identity {
     })
 }
 
-/// A session description of G.711, as browsers say it.
+/// Builds a browser-style SDP for G.711.
 pub fn description(here: SocketAddrV4, version: u32, is_answer: bool) -> String {
     let (ip, port, setup) = (here.ip(), here.port(), if is_answer { "active" } else { "actpass" });
     let digest: Vec<String> =
@@ -70,7 +70,7 @@ pub fn description(here: SocketAddrV4, version: u32, is_answer: bool) -> String 
 }
 
 impl Way {
-    /// By the switch's session description.
+    /// Reads the server's SDP.
     pub fn of(sdp: &str) -> Option<Way> {
         let said = |name: &str| {
             sdp.lines().find_map(|line| line.strip_prefix(name)).map(|value| value.trim().to_owned())
@@ -80,7 +80,7 @@ impl Way {
     }
 }
 
-/// A phone on its way to the switch.
+/// One phone's ICE and DTLS session.
 struct Open {
     way: Way,
     dtls: Option<Dtls>,
@@ -108,7 +108,7 @@ impl Browsers {
             match self.news.recv_timeout(LOOK) {
                 Ok(News::Found(index, way)) => {
                     let now = Instant::now();
-                    // Another description in the same call changes no keys.
+                    // A new SDP with the same ICE credentials keeps the keys.
                     let known = self.open.remove(&index).filter(|open| open.way.theirs == way.theirs);
                     if known.is_none() {
                         self.set_keys(index, None);
@@ -133,7 +133,7 @@ impl Browsers {
         let now = Instant::now();
         let Some(open) = self.open.get_mut(&index) else { return };
         if ice::is_check(datagram) {
-            // The answer to a check: the way is good.
+            // A response to a connectivity check: the path works, so DTLS can start.
             if open.dtls.is_none() {
                 let Identity { certificate, key } = identity();
                 let own = DtlsCertificate { certificate: certificate.clone(), private_key: key.clone() };
@@ -168,7 +168,7 @@ impl Browsers {
         due.into_iter().for_each(|index| self.go_on(index));
     }
 
-    /// Sends what the handshake wants to say, and takes its keys.
+    /// Sends pending DTLS packets, and installs the SRTP keys when the handshake is complete.
     fn go_on(&mut self, index: usize) {
         let (Some(open), Some(side)) = (self.open.get_mut(&index), self.sides.get(index)) else { return };
         let Some(dtls) = &mut open.dtls else { return };

@@ -1,4 +1,4 @@
-//! The receiving half of the phones' sound: one thread, level-triggered epoll, one receive call per ready socket.
+//! The phones' RTP receiver: one thread, level-triggered epoll, and one receive call for each ready socket.
 
 use super::browser::News;
 use super::{Command, HEADER, PACKET, Report, Side, nanos, sender};
@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
-/// What one phone heard since the last reset.
+/// One phone's receive statistics since the last reset.
 #[derive(Default, Clone)]
 struct Heard {
     received: u64,
@@ -97,14 +97,14 @@ impl Receiver {
         let mut bytes = [0_u8; 2048];
         let Ok(mut length) = side.socket.recv(&mut bytes) else { return };
         if side.is_browser.load(Ordering::Relaxed) {
-            // RFC 7983: sound begins with 128 or more; of what is before that, the phone itself has to know.
+            // RFC 7983: the first byte of RTP and RTCP is 128 or more. STUN and DTLS go to the WebRTC thread.
             if bytes[0] < 128 {
                 let _ = self.news.send(News::Came(index, bytes.get(..length).unwrap_or_default().to_vec()));
                 return;
             }
             let Ok(mut keys) = side.keys.lock() else { return };
             let Some(keys) = &mut *keys else { return };
-            // RTCP comes by the same way, and is none of ours.
+            // RTCP is multiplexed on the same port and is ignored.
             let is_report = (192..=223).contains(&bytes[1]);
             match bytes.get_mut(..length).and_then(|sealed| keys.unprotect(sealed)) {
                 Some(open) => length = open,

@@ -1,5 +1,5 @@
-//! All phones at once, as after a power cut: each registers until it is registered, and comes again when it is told to
-//! (`Retry-After`, to the second) or when nothing was heard.
+//! A registration avalanche, as after a power cut. All phones register at once and retry until they succeed: exactly
+//! when `Retry-After` says, or after a timeout.
 
 use super::{Run, nanos};
 use crate::endpoint::Event;
@@ -7,10 +7,10 @@ use crate::histogram::Histogram;
 use crate::message::Message;
 use std::time::{Duration, Instant};
 
-/// A phone that heard nothing in 32 seconds, or no time with a refusal, comes again after this.
+/// The retry delay after a transaction timeout (32 s), or after a rejection without `Retry-After`.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// What an avalanche has come to.
+/// The statistics of an avalanche.
 #[derive(Default)]
 pub(super) struct Avalanche {
     back: usize,
@@ -22,13 +22,13 @@ pub(super) struct Avalanche {
 }
 
 impl Run<'_> {
-    /// Sends everybody at once and waits until all are registered, or until `patience` is over.
+    /// Registers all phones at once. Returns when all are registered or `time_limit` has passed.
     pub(super) fn avalanche(&mut self, patience: Duration) -> serde_json::Value {
         let began = Instant::now();
         let mut seen = Avalanche::default();
         let mut begun = 0;
         while seen.back < self.phones.len() && began.elapsed() < patience {
-            // Between the sends what comes is read, or the answers to the first would be lost here.
+            // Read between batches, or the first responses would overflow the receive buffer.
             let next = (begun + 64).min(self.phones.len());
             (begun..next).for_each(|index| self.begin(index, 0, self.options.expires));
             begun = next;

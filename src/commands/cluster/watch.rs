@@ -1,5 +1,5 @@
-//! What happened in the cluster last, for `tandem cluster status --watch`: calls that moved and what became of nodes, from the
-//! event stream. A stream that is cut is taken up again after the last event that it told, at whatever node answers.
+//! Recent events for `tandem cluster status --watch`: moved calls and changes of node state, from the event stream. If
+//! the stream breaks, it resumes after the last received event, on any node that responds.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -12,24 +12,24 @@ use tokio::time::timeout;
 
 use crate::client::Client;
 
-/// Lines that are shown.
+/// The number of lines shown.
 const LINES_MAX: usize = 8;
-/// Events waiting to be shown.
+/// The capacity of the queue of events that wait for display.
 const QUEUE: usize = 1024;
-/// A stream that says nothing for so long is cut: a node says at least that it is there every ten seconds.
+/// A stream that is silent for this long counts as broken. Nodes send a keep-alive every ten seconds.
 const QUIET: Duration = Duration::from_secs(25);
-/// Before a stream is taken up again.
+/// The delay before reconnecting.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Bytes of one line of the stream.
+/// The maximum length of a line of the stream, in bytes.
 const LINE_MAX: usize = 64 * 1024;
 
-/// The last lines: one for each second and pair of nodes between which calls moved, one for each happening at a node.
+/// The latest lines: one for each node event, and one per second and pair of nodes for moved calls.
 #[derive(Debug, Default)]
 pub(super) struct Happened(VecDeque<Line>);
 
 #[derive(Debug, PartialEq, Eq)]
 struct Line {
-    /// The second, UTC.
+    /// The time of day in UTC, to the second.
     at: String,
     what: What,
 }
@@ -50,11 +50,11 @@ impl Happened {
         }
     }
 
-    /// The lines, below a heading; empty when nothing happened.
+    /// Formats the lines below a heading. Returns an empty string if there are none.
     pub(super) fn told(&self) -> String {
         let lines = self.0.iter().map(|line| format!("{} {}\n", line.at, line.what.told()));
         let lines: String = lines.collect();
-        if lines.is_empty() { lines } else { format!("\nhappened last (UTC)\n{lines}") }
+        if lines.is_empty() { lines } else { format!("\nrecent events (UTC)\n{lines}") }
     }
 
     fn moved(&mut self, at: String, left: &str, took: &str) {
@@ -70,8 +70,8 @@ impl Happened {
         self.push(at, What::Moved { from: left.to_owned(), to: took.to_owned(), calls: 1 });
     }
 
-    /// `node.fenced` says no more than that it is down as a node that fell silent, and `node.returned` more than
-    /// `node.up`, which it follows.
+    /// `node.fenced` is skipped, because it adds nothing to `node.down`. `node.returned` replaces the `node.up` that
+    /// precedes it.
     fn of_node(&mut self, at: String, node: &str, event: &EventView) {
         let what = match event.event.as_str() {
             "node.down" => match event.cause.as_deref() {
@@ -110,13 +110,13 @@ impl What {
     }
 }
 
-/// The cluster's events from now on, until nobody takes them any more.
+/// Streams the cluster's new events until the receiver is dropped.
 pub(super) fn follow(client: Client) -> mpsc::Receiver<EventView> {
     let (to, events) = mpsc::channel(QUEUE);
     tokio::spawn(async move {
         let mut after = None;
         while !to.is_closed() {
-            // Why it is cut shows in the status, which is asked for at the same nodes.
+            // The status request goes to the same nodes, so it already reports the error.
             let _ = read(&client, &mut after, &to).await;
             tokio::time::sleep(PAUSE).await;
         }
@@ -124,7 +124,7 @@ pub(super) fn follow(client: Client) -> mpsc::Receiver<EventView> {
     events
 }
 
-/// Reads one stream until it is cut; `after` is the last event that was told.
+/// Reads one stream until it breaks. `after` is the last received event.
 async fn read(
     client: &Client,
     after: &mut Option<EventId>,
@@ -143,7 +143,7 @@ async fn read(
             let Some(data) = line.strip_prefix("data:") else { continue };
             if let Ok(event) = serde_json::from_str::<EventView>(data) {
                 *after = event.id.parse().ok();
-                to.send(event).await.context("nobody looks")?;
+                to.send(event).await.context("the event receiver was dropped")?;
             } else if serde_json::from_str::<ResetView>(data).is_ok() {
                 *after = None;
             }
@@ -152,24 +152,24 @@ async fn read(
     Ok(())
 }
 
-/// The place of an event that all of the log so far is before.
+/// An event ID that follows every Raft log entry applied so far.
 async fn now(client: &Client) -> anyhow::Result<EventId> {
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let position = status.nodes.iter().map(|node| node.applied).max().unwrap_or(0);
     Ok(EventId { position, index: u32::MAX })
 }
 
-/// Lines out of the pieces in which they come.
+/// Reassembles lines from the chunks of a stream.
 #[derive(Default)]
 struct Lines(Vec<u8>);
 
 impl Lines {
-    /// The lines that are whole with this piece.
+    /// Adds a chunk and returns the lines that it completes.
     fn of(&mut self, piece: &[u8]) -> anyhow::Result<Vec<String>> {
         let mut whole = Vec::new();
         for part in piece.split_inclusive(|byte| *byte == b'\n') {
             self.0.extend_from_slice(part);
-            ensure!(self.0.len() <= LINE_MAX, "a line of the stream has no end");
+            ensure!(self.0.len() <= LINE_MAX, "a line of the event stream is too long");
             if part.ends_with(b"\n") {
                 whole.push(String::from_utf8_lossy(&self.0).trim_end().to_owned());
                 self.0.clear();
@@ -224,7 +224,7 @@ mod tests {
             ("06:12:07", json!({"event": "node.down", "node": "n3", "cause": "died"})),
         ]);
         let golden = "
-happened last (UTC)
+recent events (UTC)
 06:12:03 n1 down (silent)
 06:12:03 2 calls n1 -> n2
 06:12:03 1 call n1 -> n3

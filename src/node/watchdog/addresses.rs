@@ -1,5 +1,6 @@
-//! The service addresses on this machine. The worker reports which addresses the Raft log gives it, and how long its
-//! lease lasts. The guard removes them when the worker dies or falls silent, and the kernel does when the guard is gone.
+//! The service addresses (floating IPs) on this machine. The worker reports which addresses the Raft log assigns to it,
+//! and how long its lease lasts. The watchdog removes them when the worker dies or stops reporting. The kernel removes
+//! them if the watchdog dies.
 //!
 //! Without a lease, another node of the site may have taken an address over. But the last node of a cluster must stay
 //! reachable for emergency calls. So it keeps an address that no other node could take, and takes back any other while
@@ -21,36 +22,37 @@ use super::interface::Interface;
 use super::probe::Probes;
 use crate::config::{Mover, Service};
 
-/// What the worker says, again and again.
+/// The worker's periodic report.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Held {
-    /// These.
+    /// The addresses to hold.
     pub(super) addresses: Vec<IpAddr>,
-    /// For so long from now: what is left of its lease.
+    /// The remaining time of the worker's lease.
     pub(super) for_ms: u64,
-    /// Those of them that no other node could take over.
+    /// The addresses that no other node could take over.
     #[serde(default)]
     pub(super) immovable: Vec<IpAddr>,
 }
 
-/// See the module.
+/// The service addresses that this machine holds.
 #[derive(Default)]
 pub(super) struct Addresses {
     mover: Option<Moves>,
     here: BTreeMap<IpAddr, Since>,
-    /// The worker's last report, and when it came.
+    /// The worker's last report and its arrival time.
     held: Option<(Held, Instant)>,
     /// Runs while the worker has no lease.
     probes: Option<Probes>,
 }
 
-/// How addresses come to this machine and leave it.
+/// The method for adding and removing addresses.
 enum Moves {
     Interface(Interface),
     Command(Commands),
 }
 
-/// `command take|leave ADDRESS`, of the operator: one after the other, and nobody waits for them but the end of this process.
+/// Runs the operator's `command take|leave ADDRESS`. Commands run in order in the background. The watchdog waits for
+/// them only when it exits.
 struct Commands {
     path: PathBuf,
     last: Option<JoinHandle<()>>,
@@ -62,16 +64,16 @@ struct Since {
     announced: Option<Instant>,
 }
 
-/// An address is prolonged this often, which the kernel leaves for two seconds.
+/// The interval for renewing an address, whose kernel lifetime is two seconds.
 const PROLONG: Duration = Duration::from_millis(500);
-/// The neighbours are told for so long, this often: one announcement may be lost.
+/// The duration and interval of announcements. They are repeated because one can be lost.
 const ANNOUNCE_FOR: Duration = Duration::from_secs(2);
 const ANNOUNCE: Duration = Duration::from_millis(200);
-/// How often is looked what is due.
+/// The interval for checking what is due.
 const LOOK: Duration = Duration::from_millis(100);
 /// A worker that has not reported for this long is frozen, and holds nothing beyond its lease.
 const WORKER_SILENT: Duration = Duration::from_secs(1);
-/// An operator's command gets so long.
+/// The timeout for the operator's command.
 const COMMAND: Duration = Duration::from_secs(10);
 
 impl Addresses {
@@ -81,7 +83,7 @@ impl Addresses {
             Mover::Interface(name) => match Interface::open(name) {
                 Ok(interface) => Some(Moves::Interface(interface)),
                 Err(error) => {
-                    tracing::error!(%error, interface = name, "this node can't hold service addresses");
+                    tracing::error!(%error, interface = name, "this node cannot hold service addresses");
                     None
                 }
             },
@@ -89,7 +91,7 @@ impl Addresses {
         Addresses { mover, ..Addresses::default() }
     }
 
-    /// Waits until something may be due; for ever while there is no address.
+    /// Waits for the next tick. Never completes while this machine holds no address.
     pub(super) async fn due(&self) {
         match self.here.is_empty() {
             true => std::future::pending().await,
@@ -97,7 +99,7 @@ impl Addresses {
         }
     }
 
-    /// Takes a report of the worker.
+    /// Applies a report from the worker.
     pub(super) async fn follow(&mut self, held: Held) {
         let movable = held.addresses.iter().copied().filter(|address| !held.immovable.contains(address));
         let in_doubt: Vec<IpAddr> = movable.filter(|_| held.for_ms == 0).collect();
@@ -133,14 +135,14 @@ impl Addresses {
         }
     }
 
-    /// Prolongs and announces what is here, while the worker may hold it.
+    /// Drops the addresses that the worker may no longer hold, and renews and announces the others.
     pub(super) async fn tend(&mut self) {
         self.settle().await;
         let Some(Moves::Interface(interface)) = &self.mover else { return };
         for (address, since) in &mut self.here {
             if since.prolonged.elapsed() >= PROLONG {
                 since.prolonged = Instant::now();
-                told("prolonged", *address, interface.put(*address).await);
+                told("renewed", *address, interface.put(*address).await);
             }
             let is_new = since.taken.elapsed() < ANNOUNCE_FOR;
             if is_new && since.announced.is_none_or(|last| last.elapsed() >= ANNOUNCE) {
@@ -150,14 +152,14 @@ impl Addresses {
         }
     }
 
-    /// The worker is gone, or may hold nothing any more.
+    /// Removes all addresses.
     pub(super) async fn leave_all(&mut self) {
         for address in self.here.keys().copied().collect::<Vec<_>>() {
             self.leave(address).await;
         }
     }
 
-    /// What was begun is done.
+    /// Waits for the operator's pending commands.
     pub(super) async fn finish(self) {
         if let Some(Moves::Command(Commands { last: Some(last), .. })) = self.mover {
             let _ = last.await;
@@ -187,7 +189,7 @@ impl Addresses {
         match &mut self.mover {
             Some(Moves::Interface(interface)) => {
                 if let Err(error) = interface.remove(address).await {
-                    tracing::debug!(%address, %error, "the kernel was first");
+                    tracing::debug!(%address, %error, "cannot remove the address; it has probably expired");
                 }
             }
             Some(Moves::Command(commands)) => commands.begin("leave", address),
@@ -200,7 +202,7 @@ impl Addresses {
 
 fn told(what: &str, address: IpAddr, done: io::Result<()>) {
     if let Err(error) = done {
-        tracing::error!(%address, %error, "a service address can't be {what}: docs/guide/install.md says what the node needs");
+        tracing::error!(%address, %error, "a service address cannot be {what}: see docs/guide/install.md");
     }
 }
 

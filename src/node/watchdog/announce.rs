@@ -1,5 +1,5 @@
-//! Tells the neighbours on an interface at which machine an address is now: by a gratuitous ARP request (RFC 5227 section 3), or by an
-//! unsolicited neighbour advertisement (RFC 4861 section 7.2.6). Routers that knew another machine send here at once.
+//! Announces that an address has moved to this machine, with a gratuitous ARP request (RFC 5227 section 3) or an
+//! unsolicited neighbour advertisement (RFC 4861 section 7.2.6). Routers then update their caches immediately.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -9,7 +9,7 @@ use pnet_datalink::{Channel, Config, NetworkInterface, channel};
 pub(super) type Mac = [u8; 6];
 
 const EVERYBODY: Mac = [0xff; 6];
-/// All nodes on the link, and how that is written on an Ethernet.
+/// The all-nodes multicast address and its Ethernet address.
 const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const ALL_NODES_MAC: Mac = [0x33, 0x33, 0, 0, 0, 1];
 pub(super) const ICMPV6: u8 = 58;
@@ -21,7 +21,7 @@ pub(super) fn announce(on: &NetworkInterface, address: IpAddr) -> io::Result<()>
         IpAddr::V4(address) => arp(mac, address),
         IpAddr::V6(address) => advertisement(mac, address),
     };
-    // The socket sees all that passes the interface, so it does not stay.
+    // The raw socket receives all traffic on the interface, so it is closed right after the send.
     let Channel::Ethernet(mut sender, _) = channel(on, Config { promiscuous: false, ..Config::default() })?
     else {
         return Err(io::ErrorKind::Unsupported.into());
@@ -40,14 +40,14 @@ fn arp(mac: Mac, address: Ipv4Addr) -> Vec<u8> {
 
 pub(super) fn arp_request(mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
     let mut frame = ethernet(EVERYBODY, mac, 0x0806);
-    // Ethernet, IPv4, their lengths, a request.
+    // Hardware type Ethernet, protocol IPv4, their address lengths, and operation "request".
     frame.extend([0, 1, 8, 0, 6, 4, 0, 1]);
     frame.extend([&mac[..], &sender.octets(), &[0; 6], &target.octets()].concat());
     frame
 }
 
 fn advertisement(mac: Mac, address: Ipv6Addr) -> Vec<u8> {
-    // Type 136, the override flag, the address, and as an option its link-layer address.
+    // Type 136, the override flag, the target address, and the target link-layer address option.
     let message = [&[136, 0, 0, 0, 0x20, 0, 0, 0][..], &address.octets(), &[2, 1], &mac].concat();
     icmpv6((mac, address), (ALL_NODES_MAC, ALL_NODES), message)
 }
@@ -62,7 +62,7 @@ pub(super) fn icmpv6(from: (Mac, Ipv6Addr), to: (Mac, Ipv6Addr), mut message: Ve
         .concat()
 }
 
-/// Of an even number of octets (RFC 1071).
+/// The Internet checksum (RFC 1071) of an even number of octets.
 fn checksum<'a>(octets: impl Iterator<Item = &'a u8>) -> u16 {
     let sum = octets
         .enumerate()

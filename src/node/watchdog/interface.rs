@@ -1,4 +1,4 @@
-//! An address on a network interface of this machine, for a while: the kernel takes it away when nobody prolongs that.
+//! Adds addresses to a network interface with a short lifetime. The kernel removes an address that is not renewed.
 
 use std::io;
 use std::net::IpAddr;
@@ -10,17 +10,17 @@ use rtnetlink::{Handle, new_connection};
 use super::announce::announce;
 use super::probe::Probes;
 
-/// How long the kernel leaves an address without a word; it looks once a second.
+/// The lifetime of an address. The kernel checks for expiry once a second.
 const LIFE_S: u32 = 2;
 
-/// See the module.
+/// A network interface, managed through netlink.
 pub(super) struct Interface {
     name: String,
     kernel: Handle,
 }
 
 impl Interface {
-    /// To be called within a runtime.
+    /// Must be called inside a Tokio runtime.
     pub(super) fn open(name: &str) -> io::Result<Interface> {
         let (connection, kernel, _) = new_connection()?;
         tokio::spawn(connection);
@@ -29,29 +29,29 @@ impl Interface {
         Ok(interface)
     }
 
-    /// It may have been made anew since the last time.
+    /// Looks the interface up each time, because it may have been recreated.
     fn find(&self) -> io::Result<NetworkInterface> {
         let found = interfaces().into_iter().find(|interface| interface.name == self.name);
         found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no interface {}", self.name)))
     }
 
-    /// Puts an address there, or prolongs its time.
+    /// Adds an address or renews its lifetime.
     pub(super) async fn put(&self, address: IpAddr) -> io::Result<()> {
         let mut request = self.kernel.address().add(self.find()?.index, address, whole(address)).replace();
-        // What this machine says on its own account does not leave from there.
+        // Deprecate an IPv6 address, so that the kernel does not pick it as the source of this machine's own traffic.
         let ifa_preferred = if address.is_ipv6() { 0 } else { LIFE_S };
         let mut life = CacheInfo::default();
         (life.ifa_preferred, life.ifa_valid) = (ifa_preferred, LIFE_S);
         let attributes = &mut request.message_mut().attributes;
         attributes.push(AddressAttribute::CacheInfo(life));
         if address.is_ipv6() {
-            // Another machine may have it for a moment still, and that must not keep it from here.
+            // Skip duplicate address detection: the previous holder may still have the address for a moment.
             attributes.push(AddressAttribute::Flags(AddressFlags::Nodad));
         }
         request.execute().await.map_err(io::Error::other)
     }
 
-    /// Takes an address away.
+    /// Removes an address.
     pub(super) async fn remove(&self, address: IpAddr) -> io::Result<()> {
         let message = {
             let mut request = self.kernel.address().add(self.find()?.index, address, whole(address));
@@ -65,13 +65,13 @@ impl Interface {
         Probes::start(self.name.clone(), addresses)
     }
 
-    /// Tells the neighbours that it is here.
+    /// Announces the address on the link.
     pub(super) fn announce(&self, address: IpAddr) -> io::Result<()> {
         announce(&self.find()?, address)
     }
 }
 
-/// A prefix of the address alone.
+/// The prefix length of a single host.
 fn whole(address: IpAddr) -> u8 {
     if address.is_ipv4() { 32 } else { 128 }
 }

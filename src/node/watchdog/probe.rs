@@ -48,7 +48,7 @@ impl Probes {
 
 fn run(interface: &str, addresses: &[IpAddr], results: &Weak<Unanswered>) {
     loop {
-        // A probe that could not be sent, as on a link without carrier, proves nothing.
+        // A probe that could not be sent, as on a link without carrier, does not count as unanswered.
         let used = round(interface, addresses).unwrap_or_else(|error| {
             tracing::debug!(%error, interface, "service addresses cannot be probed");
             std::thread::sleep(ROUND);
