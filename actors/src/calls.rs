@@ -1,4 +1,4 @@
-//! The calls of this node: how their machines begin, and how they are let go when the log gives them away or ends them.
+//! The calls that this node owns: starts their machines, and removes them when the Raft log moves or ends a call.
 
 pub(crate) mod drain;
 pub(crate) mod hangup;
@@ -30,7 +30,7 @@ use crate::supervision::registry::{Member, Registry};
 use crate::supervision::slot::Slot;
 use ports::CallPorts;
 
-/// Calls taken over that have had legs whose phones did not know it yet.
+/// Calls taken over by this node that may still have a leg whose phone does not know the new owner.
 #[derive(Default)]
 pub(crate) struct Adrift(RwLock<BTreeSet<CallId>>);
 
@@ -63,7 +63,7 @@ pub(crate) struct Calls {
 }
 
 impl Calls {
-    /// Takes a new call into the registry and has it started.
+    /// Registers a new call and starts its actor.
     pub(crate) fn start_call(&self, call: Call, ports: CallPorts) {
         let (id, dialogs) = (call.id(), call.dialogs().collect());
         self.sockets.trace.call(id, call.dialogs().collect());
@@ -77,19 +77,19 @@ impl Calls {
         self.registry.get(&id).map(|member| member.slot)
     }
 
-    /// The call whose media a session carries.
+    /// The call that owns this media session.
     pub(crate) fn call_of_session(&self, session: SessionId) -> Option<(CallId, Arc<Slot<Call>>)> {
         let member = self.registry.find(|member| member.ports.media.id() == session)?;
         Some((member.ports.call, member.slot))
     }
 
-    /// The calls that the log has, as far as their machines know.
+    /// The calls that are committed to the Raft log, according to their machines.
     pub(crate) fn recorded_calls(&self) -> Vec<CallId> {
         let is_recorded = |id: &CallId| self.call(*id).is_some_and(|slot| slot.with(Call::is_recorded));
         self.registry.ids().into_iter().filter(is_recorded).collect()
     }
 
-    /// Takes a machine and its media from the registry; one that has taken its place stays.
+    /// Removes a call's machine and closes its media. A newer machine for the same call is left alone.
     pub(crate) fn let_go(&self, slot: &Arc<Slot<Call>>) {
         let (id, dialogs) = slot.with(|call| (call.id(), call.dialogs().collect::<Vec<_>>()));
         dialogs.into_iter().for_each(|dialog| self.env.dialogs.forget(dialog, slot));
@@ -99,16 +99,16 @@ impl Calls {
         }
     }
 
-    /// The log ended calls without this node: their machines end, nobody is told, and their media stops. The endpoints are told
-    /// once, for they look through all their transactions.
+    /// Drops calls that the Raft log ended or moved without this node: their machines and media stop, and no SIP is
+    /// sent. The endpoints get one message for all the calls, because each message makes them scan every transaction.
     pub(crate) fn lose_calls(&self, ids: impl IntoIterator<Item = CallId>) {
         let mut abandoned = Abandoned::default();
         for (id, slot) in ids.into_iter().filter_map(|id| Some((id, self.call(id)?))) {
             if slot.with(Call::is_frozen) {
-                tracing::info!(call = %id, "the call is handed over");
+                tracing::info!(call = %id, "call handed over to another node");
                 metrics::counter!("tandem_calls_handed_over_total").increment(1);
             } else {
-                tracing::warn!(call = %id, "the log has ended this call without this node, or gave it to another: it is dropped");
+                tracing::warn!(call = %id, "dropping a call that the cluster ended or moved to another node");
                 metrics::counter!("tandem_calls_lost_total").increment(1);
             }
             let waited = slot.answer_instead(call::Input::Lost);
@@ -123,14 +123,14 @@ impl Calls {
         }
     }
 
-    /// Writes the CDR of a call that has no machine (any more), until the log has it.
+    /// Proposes the CDR of a call that has no machine, and retries until it is committed.
     pub(crate) fn end_in_log(&self, call: CallId) {
         let errand = self.env.decide(|known| WriteCdr::of_ended(known, call));
         tasks::run(&self.tasks, Box::new(errand));
     }
 }
 
-/// Ends a call whose machine panics again and again: what it still says is sent, then its CDR is made without it.
+/// Ends a call whose machine keeps panicking: sends the machine's final signalling, then writes the CDR without it.
 pub(crate) fn abandon(member: &Member<CallPorts>) {
     let (slot, ports) = (&member.slot, &member.ports);
     for output in last_words(slot, ports.now(), Cause::Internal) {
@@ -143,7 +143,7 @@ pub(crate) fn abandon(member: &Member<CallPorts>) {
     ports.calls.end_in_log(ports.call);
 }
 
-/// What a machine that can't be trusted any more says at its end, as far as it still lets itself be ended.
+/// Hangs up a copy of a faulty machine and returns its outputs. Returns none if that panics too.
 fn last_words(slot: &Slot<Call>, now: Now, cause: Cause) -> Vec<call::Output> {
     let mut machine = slot.machine();
     let ended = std::panic::catch_unwind(std::panic::AssertUnwindSafe(move || {

@@ -1,4 +1,4 @@
-//! The read-only facts about this node that the pure machines decide by.
+//! The read-only facts about this node that the pure machines use for their decisions.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -37,13 +37,13 @@ impl Environment {
         Known { now: self.node.now(), view, here: self.sockets.here(lease.holds), lease, around: self }
     }
 
-    /// Decides by what the node knows now.
+    /// Runs a decision against the current view.
     pub(crate) fn decide<T>(&self, decide: impl FnOnce(&Known<'_>) -> T) -> T {
         let view = self.node.cluster.view();
         decide(&self.known(&view))
     }
 
-    /// What this node knows of a binding whose flow it holds.
+    /// The exact expiry and reachability of a binding whose flow this node holds.
     pub(crate) fn phone_status(&self, id: &BindingId) -> Option<PhoneStatus> {
         let now = self.node.now();
         let look = |machine: &Registration| (machine.expires_ms(), machine.is_unreachable());

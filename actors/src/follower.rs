@@ -1,6 +1,8 @@
-//! The cluster follower: does what [`tandem_switching::failover::follower`] makes of the log's events.
+//! The `Follower` actor, which executes the orders that [`tandem_switching::failover::follower`] derives from the
+//! events of the Raft log.
 //!
-//! Supervised by `Node`. When it dies it is started again and reconciles everything with the state, so nothing is lost.
+//! `Node` supervises it. After a restart it reconciles this node with the replicated state, so a missed event does no
+//! harm.
 
 use std::sync::Arc;
 
@@ -21,7 +23,7 @@ use crate::registrations::Registrations;
 use crate::sip::client::Client;
 use crate::sip::service_addresses;
 
-/// Asks itself for the next item.
+/// The message that the actor sends itself to fetch the next item.
 pub(crate) struct Next;
 
 /// The services that react to the Raft log.
@@ -48,7 +50,7 @@ pub(crate) struct Follower;
 pub(crate) struct Following {
     handles: Arc<Followers>,
     feed: tandem_cluster::Feed,
-    /// As the phones' lamps know them.
+    /// The voicemail messages as of the last MWI update.
     messages: Rows<Message>,
     texts: Rows<Text>,
     devices: Rows<Device>,
@@ -87,7 +89,7 @@ impl Actor for Follower {
             Ok(FeedItem::Applied { events, .. }) => {
                 let handles = &following.handles;
                 if events.iter().any(|event| follower::is_about_addresses(&event.kind)) {
-                    // Calls that came with an address speak from there first.
+                    // Open the addresses first: calls that move with a service address send from it.
                     handles.follow_addresses().await;
                 }
                 events.iter().for_each(|event| tell_ban(&event.kind));
@@ -123,33 +125,33 @@ impl Actor for Follower {
     }
 }
 
-/// Whoever looks into any node's log for why phones hear nothing finds it.
+/// Logs bans on every node, so that any node's log explains why a phone gets no response.
 fn tell_ban(event: &EventKind) {
     match event {
         EventKind::BanAdded(host) => {
             let host = tandem_fair_slots::written(*host);
             tracing::warn!(
                 host,
-                "too many wrong passwords: it is banned (see `tandem runbook phones-refused`)"
+                "host banned after too many failed logins (see `tandem runbook phones-refused`)"
             );
         }
         EventKind::BanLifted(host) => {
-            tracing::info!(host = tandem_fair_slots::written(*host), "no longer banned")
+            tracing::info!(host = tandem_fair_slots::written(*host), "ban lifted")
         }
         _ => {}
     }
 }
 
-/// The item that was just taken is lost with the actor.
+/// Panics if a test asked for it. The item that was just fetched is lost with the actor.
 #[cfg(feature = "faults")]
-#[expect(clippy::panic, reason = "this is what the fault switch is for")]
+#[expect(clippy::panic, reason = "fault injection in test builds")]
 fn broken_if_told(handles: &Followers) {
     if handles.fault.swap(false, std::sync::atomic::Ordering::Relaxed) {
-        panic!("the fault switch of test builds");
+        panic!("a test injected this panic");
     }
 }
 
-/// One that this node has no more need not hear it.
+/// Sends an input to a call, if this node still has it.
 fn tell(handles: &Followers, call: CallId, what: call::Input) {
     if let Some(slot) = handles.calls.call(call) {
         let _ = slot.send(what);
@@ -177,7 +179,7 @@ fn obey(handles: &Arc<Followers>, order: Order) {
         }
         Order::TakeOver { call, is_proven } => take_over(&handles.calls, call, is_proven),
         Order::EndInLog(call) => {
-            tracing::warn!(%call, "the log has a call of this node that nobody here knows: it is ended");
+            tracing::warn!(%call, "ending a call that the Raft log assigns here but that has no machine");
             handles.calls.end_in_log(call);
         }
         Order::Call(tenant, id) => scheduled::call(&handles.calls, tenant, &id),
@@ -187,9 +189,10 @@ fn obey(handles: &Arc<Followers>, order: Order) {
     }
 }
 
-/// Makes this node's actors those that the state wants.
+/// Starts and stops this node's actors to match the replicated state.
 fn reconcile(handles: &Arc<Followers>) {
-    // Before the view: a call that is recorded here is in it, or was ended without this node.
+    // Read this before the view. A call that is committed here is then either in the view, or was ended by another
+    // node.
     let present = Present {
         recorded: handles.calls.recorded_calls(),
         bindings: handles.registrations.registration_flows(),

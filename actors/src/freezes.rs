@@ -1,10 +1,11 @@
-//! Notices that the whole process stood still (a stop signal, a frozen machine): nobody reads the clock then.
+//! Detects that the whole process was frozen (SIGSTOP, a paused VM) from a gap between two clock readings.
 
 use std::sync::{Mutex, PoisonError};
 
-/// A longer gap between two readings is a stall. It is longer than a lease, and than a busy machine makes anybody wait.
+/// A longer gap between two readings is a stall. The limit exceeds both a lease and the scheduling delays of a busy
+/// machine.
 const STALL_MS: u64 = 2_500;
-/// So long after a stall, what arrives may have waited in a socket, or be the repeat of something that did.
+/// For this long after a stall, a received message may have waited in a socket buffer, or retransmit one that did.
 const WAKING_MS: u64 = 2_000;
 
 /// The last stall of this process.
@@ -19,7 +20,7 @@ struct Seen {
 }
 
 impl Stalls {
-    /// Notes a reading of the steady clock. Gives the length of a stall that has just ended, else 0.
+    /// Records a reading of the monotonic clock. Returns the length of a stall that has just ended, or 0.
     pub(crate) fn note(&self, steady_ms: u64) -> u64 {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let gap_ms = steady_ms.saturating_sub(seen.read_ms);

@@ -1,9 +1,27 @@
-//! The supervision tree of a node: `Node` -> `Endpoint`, `Follower`, `MediaControl`, `Tenants` -> `Tenant` -> calls and
-//! registrations. Each actor owns one pure machine and no logic: a message becomes an input, the machine runs, its
-//! outputs are carried out.
+//! The runtime of the switch. This crate runs the pure state machines of `tandem_switching` as supervised actors, and
+//! connects them to the SIP sockets, the RTP workers, the Raft log and the clock. An actor owns one machine and no
+//! logic: it turns a message into an input, runs the machine and executes its outputs.
 //!
-//! The only crate that names ractor. Start reading at [`start`] and `endpoint`, then `machine_actor` (the shared loop) and
-//! `tenants` (restarts). RTP never passes through here; media does not share an actor's fate.
+//! The supervision tree is `Node` -> `Endpoint`, `Follower`, `MediaControl`, `Tenants` -> `Tenant` -> calls and
+//! registrations. No other crate uses ractor. RTP never passes through an actor, so an actor's panic does not interrupt
+//! media.
+//!
+//! | Folder or file | Contents |
+//! |---|---|
+//! | `switch` | [`start`], and the [`Switch`] handle for the API and the binary |
+//! | `supervision` | Supervisors, the shared actor loop, and the slots that survive a panic |
+//! | `sip` | Sockets, endpoint actors, dialog lookup, fencing, out-of-dialog requests, SIP trace |
+//! | `calls` | Effects of call machines, takeover, drain, scheduled calls, webhooks |
+//! | `registrations` | Effects of binding machines, OPTIONS pings to phones |
+//! | `presence` | BLF, MWI, check-sync and instant messages |
+//! | `trunks` | DNS, OPTIONS pings, trunk registration, rate decks |
+//! | `media` | Prompts, voicemail and call recordings, fax |
+//! | `peers` | Messages between nodes that bypass the Raft log |
+//! | `follower` | Reactions to committed Raft log entries |
+//! | `node`, `environment` | This node's lease, clocks and proposals, and the context of a decision |
+//!
+//! Start reading at `switch/start.rs`, which wires everything together. Then follow an INVITE through `sip/receive.rs`,
+//! `sip/endpoint.rs`, `supervision/machine_actor.rs` and `calls/ports.rs`. Restarts are in `supervision/tenants.rs`.
 
 mod calls;
 mod environment;

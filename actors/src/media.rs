@@ -1,4 +1,4 @@
-//! What calls need for their media: the RTP workers, prompts, recordings and fax.
+//! The media services of calls: the RTP workers, prompts, recordings and fax.
 
 pub(crate) mod fax;
 pub(crate) mod prompts;
@@ -21,12 +21,12 @@ pub(crate) struct Media {
     pub(crate) faxes: Arc<Faxes>,
 }
 
-/// Our RTP address towards each end of a session.
+/// The local RTP address for each end of a session.
 pub(crate) fn ends(session: &Session) -> Vec<SocketAddr> {
     (0..).map_while(|end| session.local_rtp(EndId(end))).collect()
 }
 
-/// One more end of the media session.
+/// Adds an end to a media session and returns its local RTP address.
 pub(crate) fn open_end(media: &Session) -> Option<(EndId, SocketAddr)> {
     let end = media.add_end().ok()?;
     Some((end, media.local_rtp(end)?))

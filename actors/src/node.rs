@@ -19,7 +19,7 @@ const CLOCK_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct LocalNode {
     pub(crate) cluster: Cluster,
     pub(crate) id: NodeId,
-    /// The node acts for its calls only while this holds.
+    /// The node acts for its calls only while this lease is valid.
     pub(crate) lease: Lease,
     pub(crate) draining: AtomicBool,
     started: Instant,
@@ -43,7 +43,7 @@ impl LocalNode {
         self.draining.load(Ordering::Relaxed)
     }
 
-    /// The time on both clocks.
+    /// The current monotonic time and cluster time.
     pub(crate) fn now(&self) -> Now {
         let steady_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         Now { steady_ms, cluster: self.cluster.now(), stalled_ms: self.stalls.note(steady_ms) }
@@ -53,7 +53,7 @@ impl LocalNode {
         context::Lease { epoch: self.lease.epoch(), holds: self.lease.holds() }
     }
 
-    /// Has the log forget these; nobody waits for it.
+    /// Proposes the removal of these rows, without waiting for the outcome.
     pub(crate) fn remove<T: Listed>(self: &Arc<Self>, rows: Vec<(TenantId, String)>) {
         let view = self.cluster.view();
         let change = |(tenant, key): (TenantId, String)| {
@@ -66,7 +66,7 @@ impl LocalNode {
         }
     }
 
-    /// Proposes for this node; `None` when the outcome is not known.
+    /// Proposes a command as this node. Returns `None` if the outcome is unknown.
     pub(crate) async fn propose(&self, command: Command) -> Option<Outcome> {
         if proposal::has_to_wait(&command, self.lease()) {
             return None;
@@ -76,8 +76,8 @@ impl LocalNode {
             Ok(committed) => Some(committed.outcome),
             Err(error) => {
                 match call {
-                    Some(call) => tracing::warn!(%call, %error, "a call's proposal has no outcome"),
-                    None => tracing::warn!(%error, "a proposal has no outcome"),
+                    Some(call) => tracing::warn!(%call, %error, "the outcome of a call's proposal is unknown"),
+                    None => tracing::warn!(%error, "the outcome of a proposal is unknown"),
                 }
                 metrics::counter!("tandem_proposals_unknown_total").increment(1);
                 None
@@ -85,7 +85,7 @@ impl LocalNode {
         }
     }
 
-    /// Whether this node may still say this for a call that it has under a lease of this epoch.
+    /// Whether this node may still send this message for a call that it owns under the lease `epoch`.
     pub(crate) fn may_say(&self, epoch: NodeEpoch, message: &Message) -> bool {
         let may = is_still_its(self.lease(), epoch, message);
         if !may {

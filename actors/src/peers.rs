@@ -1,4 +1,4 @@
-//! What other nodes say about calls.
+//! Handles messages from other nodes that bypass the Raft log: relayed SIP, hangups, traces and recording pieces.
 
 pub(crate) mod messages;
 
@@ -18,7 +18,7 @@ use crate::sip::receive::incoming;
 use crate::sip::service_addresses;
 use messages::{Ask, Tell, Told, decode, encode};
 
-/// Takes messages of other nodes.
+/// The handler for messages from other nodes.
 pub(crate) struct Peers {
     pub(crate) client: Client,
     pub(crate) recordings: Arc<Recordings>,
@@ -53,7 +53,7 @@ impl PeerHandler for Peers {
             Some(Tell::FlowLost { flow }) => self.client.endpoints.tell(Input::FlowLost { flow }),
             Some(Tell::Recorded(piece)) => self.recordings.write(&piece),
             Some(Tell::Kept(name)) => self.recordings.forget(&name),
-            None => tracing::warn!(%from, "a node said something that is not understood"),
+            None => tracing::warn!(%from, "cannot decode a message from another node"),
         }
     }
 }
@@ -64,15 +64,15 @@ impl Peers {
         if slot.send(call::Input::HangUp(cause)).is_ok() { Told::Done } else { Told::Refused }
     }
 
-    /// A call's owner speaks to its phone through this node. What a former owner said and comes too late is stopped at the
-    /// gate.
+    /// Relays a message from a call's owner to a phone whose flow this node holds. The gate drops late messages from a
+    /// previous owner.
     fn send(&self, from: NodeId, flow: Flow, bytes: Vec<u8>) {
         let (client, bytes) = (self.client.clone(), Bytes::from(bytes));
         let address = flow.local.ip();
         if client.sockets.has(&flow) {
             send_for(&client, from, flow, bytes);
         } else if !flow.is_connection() {
-            // The owner may have heard sooner that this node holds the address from now on.
+            // The owner may learn before this node does that the service address has moved here.
             tokio::spawn(async move {
                 if service_addresses::is_ready(&client.sockets.service, address).await {
                     send_for(&client, from, flow, bytes);
@@ -84,7 +84,7 @@ impl Peers {
 
 fn send_for(client: &Client, owner: NodeId, flow: Flow, bytes: Bytes) {
     if client.sockets.send_here(&flow, bytes).is_err() {
-        // The owner's transaction ends now instead of by its timer, if it hears this.
+        // This lets the owner fail its transaction now, without waiting for the timeout.
         let _ = client.node.cluster.tell_peer(owner, encode(&Tell::FlowLost { flow }));
     }
 }

@@ -1,4 +1,5 @@
-//! The bindings of this node: their machines, and the connections that reach them, so that one that closes is no walk over all.
+//! The bindings whose flows this node holds: their machines, and an index by connection, so that a closed connection
+//! needs no scan of all bindings.
 
 pub(crate) mod options_pings;
 pub(crate) mod phone_status;
@@ -21,12 +22,12 @@ use crate::supervision::handle::Supervision;
 use crate::supervision::registry::{Member, Registry};
 use crate::supervision::slot::Slot;
 
-/// Which bindings each connection reaches.
+/// The bindings that each connection carries.
 #[derive(Default)]
 pub(crate) struct Connections(Mutex<HashMap<Flow, BTreeSet<Arc<BindingId>>>>);
 
 impl Connections {
-    /// A binding is reached by `flow` from now on, and no more by its former one.
+    /// Moves a binding from its former flow to `flow`.
     pub(crate) fn moved(&self, id: &Arc<BindingId>, former: Option<&Flow>, flow: Option<&Flow>) {
         if former == flow {
             return;
@@ -49,7 +50,7 @@ impl Connections {
         self.lock().get(flow).into_iter().flatten().cloned().collect()
     }
 
-    /// A change that is cut short by a panic leaves one binding out at most.
+    /// A poisoned lock is safe to use: an interrupted change omits at most one binding.
     fn lock(&self) -> MutexGuard<'_, HashMap<Flow, BTreeSet<Arc<BindingId>>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -67,7 +68,7 @@ pub(crate) struct Registrations {
 }
 
 impl Registrations {
-    /// The log has this binding of a flow of this node: its machine hears of it, and is made if there is none.
+    /// Passes a committed binding to its machine, and creates the machine if there is none.
     pub(crate) fn hold(self: &Arc<Self>, binding: &Binding, granted_s: Option<u32>) {
         let (coarse_ms, input) = Registration::bound(self.client.node.now(), binding, granted_s);
         let id = Arc::new(BindingId::of(binding));
@@ -79,7 +80,7 @@ impl Registrations {
         self.client.sockets.proved(&binding.spec.flow);
         member.ports.reached_by(Some(&binding.spec.flow));
         let _ = member.slot.send(input);
-        // Not what comes with a lost node's address, or when this one begins to follow.
+        // Only a REGISTER triggers MWI, not a binding inherited with a service address or found by reconciliation.
         if granted_s.is_some() {
             mwi::registered(&self.mwi, &id, true);
         }
@@ -88,7 +89,7 @@ impl Registrations {
         }
     }
 
-    /// A phone registered again, and nothing changed but its time.
+    /// Handles a re-REGISTER that changed only the expiry.
     pub(crate) fn refreshed(self: &Arc<Self>, id: &BindingId, expires_s: u32) {
         mwi::registered(&self.mwi, id, false);
         if let Some(slot) = self.find_registration(id) {
@@ -100,13 +101,13 @@ impl Registrations {
         self.registry.get(id).map(|member| member.slot)
     }
 
-    /// All bindings of this node, with the flows by which they are reached.
+    /// All bindings of this node, with their flows.
     pub(crate) fn registration_flows(&self) -> Vec<(Arc<BindingId>, Flow)> {
         let flow = |id: Arc<BindingId>| Some((Arc::clone(&id), self.registry.get(&id)?.ports.flow()?));
         self.registry.ids().into_iter().filter_map(flow).collect()
     }
 
-    /// A connection of this node closed, and with it the way to these phones.
+    /// Notifies the bindings of a connection that has closed.
     pub(crate) fn connection_closed(&self, flow: &Flow) {
         for slot in self.connections.over(flow).iter().filter_map(|id| self.find_registration(id)) {
             let _ = slot.send(Input::ConnectionClosed);
@@ -114,8 +115,8 @@ impl Registrations {
     }
 }
 
-/// The binding's machine is finished; a newer one under the same id stays, and one that was told something in its last moment is
-/// started again.
+/// Removes a finished machine. A newer machine with the same ID is left alone, and a machine that received an input
+/// while it was stopping is restarted.
 pub(crate) fn ended(member: &Member<RegistrationPorts>) {
     let (ports, slot) = (&member.ports, &member.slot);
     let registrations = &ports.registrations;

@@ -1,4 +1,4 @@
-//! The running switch: what the API and the binary ask of it.
+//! The running switch, as the API and the binary use it.
 
 mod start;
 
@@ -25,7 +25,7 @@ use crate::sip::trace::{self, Traced, Wanted};
 use crate::supervision::registry::Children;
 use crate::supervision::root::FromMedia;
 
-/// A running switch. Clones are handles of the same.
+/// A handle to the running switch. Clones refer to the same switch.
 #[derive(Clone)]
 pub struct Switch {
     handles: Arc<Followers>,
@@ -33,7 +33,7 @@ pub struct Switch {
 }
 
 impl Switch {
-    /// Ends a call, wherever its owner is; done when the owner has taken the order.
+    /// Ends a call on any node. Returns when the owner has accepted the request.
     pub async fn hang_up(&self, call: CallId) -> Result<(), NotHungUp> {
         if let Some(slot) = self.handles.calls.call(call) {
             return slot.send(call::Input::HangUp(Cause::AdminHangup)).map_err(|_| NotHungUp::Refused);
@@ -41,54 +41,55 @@ impl Switch {
         hang_up_elsewhere(&self.handles.client.node, call, Cause::AdminHangup).await
     }
 
-    /// `Ok` while this node may take calls, else why not.
+    /// Returns `Ok` if this node may accept calls, or else the reason why not.
     pub fn readiness(&self) -> Result<(), String> {
         if self.handles.client.node.is_draining() {
             return Err("the node is draining".to_owned());
         }
         if !self.handles.client.node.lease.holds() {
-            return Err("the node holds no lease: no quorum hears it, or it was called down".to_owned());
+            return Err("the node holds no lease: it cannot reach a quorum, or was declared down".to_owned());
         }
         Ok(())
     }
 
-    /// What is known of each of these bindings by the nodes that hold their flows; `None` where such a node does not answer
-    /// within half a second.
+    /// The status of each binding according to its flow node; `None` if that node does not respond within half a
+    /// second.
     pub async fn phone_status(&self, bindings: &[Binding]) -> Vec<Option<PhoneStatus>> {
         phone_status::phone_status(&self.handles.client.env, bindings).await
     }
 
-    /// The last SIP messages of all nodes that belong to this, in the order of time.
+    /// The recent SIP messages of all nodes that match the filter, in time order.
     pub async fn trace(&self, wanted: Wanted) -> Vec<Traced> {
         trace::trace(&self.handles.client.node, &self.handles.client.sockets.trace, wanted).await
     }
 
-    /// What would become of a call by an extension of a tenant, and why.
+    /// Explains how a call from a tenant's extension would be routed, without placing it.
     pub fn explain(&self, tenant: TenantId, from: &str, dialled: &str) -> Explained {
         self.handles.client.env.decide(|known| explain::explain(known, tenant, from, dialled))
     }
 
-    /// What a call costs by the price lists of now, at each level.
+    /// Re-rates a CDR with the current rate decks, for the tenant and each reseller above it.
     pub fn rate_anew(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
         self.handles.client.env.decide(|known| rating::anew(known, cdr))
     }
 
-    /// Serves the phone at the far end of a WebSocket whose handshake is done; `read` came right behind that.
+    /// Serves SIP on a WebSocket whose handshake is complete. `read` holds the bytes already received after the
+    /// handshake.
     pub fn serve_phone(&self, stream: impl Stream, read: Vec<u8>) {
         self.handles.client.sockets.transport.adopt(stream, read);
     }
 
-    /// Calls that this node owns.
+    /// The number of calls that this node owns.
     pub fn calls(&self) -> usize {
         self.handles.calls.registry.len()
     }
 
-    /// Bindings whose flow this node holds.
+    /// The number of bindings whose flows this node holds.
     pub fn registrations(&self) -> usize {
         self.handles.registrations.registry.len()
     }
 
-    /// Brings gauges and counters of the sockets up to date.
+    /// Updates the gauges, and the counters of the SIP and RTP sockets.
     #[expect(clippy::cast_precision_loss, reason = "gauges are floats; counts stay far below 2^52")]
     pub fn refresh_gauges(&self) {
         let rtp = self.handles.calls.media.engine.counters();
@@ -118,14 +119,14 @@ impl Switch {
         metrics::counter!("tandem_rtp_dropped_total").absolute(rtp.dropped);
     }
 
-    /// Takes no new calls and registrations from now on.
+    /// Refuses new calls and registrations from now on.
     pub fn refuse_new_work(&self) {
         self.handles.client.node.draining.store(true, Ordering::Relaxed);
     }
 
-    /// Hands the calls over to other nodes, where there are such: what can't be moved in a few seconds goes there with this
-    /// node's goodbye. Else ends all calls and waits until their CDRs are in the log, at most `wait`. Then stops the tree and
-    /// the sockets.
+    /// Stops the switch. If another node can take calls, hands them over; calls that have not moved after a few seconds
+    /// fail over when this node announces its exit. Otherwise ends all calls and waits up to `wait` for their CDRs to
+    /// be committed. Then stops the actors and closes the sockets.
     pub async fn shutdown(&self, wait: Duration) {
         self.refuse_new_work();
         let any = !self.handles.client.node.cluster.view().calls.active.is_empty();
@@ -144,13 +145,13 @@ impl Switch {
         self.handles.client.sockets.transport.shutdown();
     }
 
-    /// The fault switch of test builds: the actor that follows the log panics at its next item.
+    /// Test builds: makes the follower panic at its next item.
     #[cfg(feature = "faults")]
     pub fn inject_follower_fault(&self) {
         self.handles.fault.store(true, Ordering::Relaxed);
     }
 
-    /// The fault switch of test builds: makes the actor of a call panic; false when it is not here.
+    /// Test builds: makes a call's actor panic. Returns false if the call is not on this node.
     #[cfg(feature = "faults")]
     pub fn inject_fault(&self, call: CallId) -> bool {
         self.handles.calls.call(call).is_some_and(|slot| slot.send(call::Input::Fault).is_ok())

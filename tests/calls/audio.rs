@@ -1,4 +1,4 @@
-//! Real sound: baresip at two nodes, each saying a tone of its own, each recording what it hears.
+//! Two-way audio: baresip phones on two nodes each send their own tone and record what they receive.
 
 use crate::support;
 use crate::support::baresip::Baresip;
@@ -21,11 +21,11 @@ fn two_phones_at_different_nodes_hear_each_others_tone() {
         demo.items(2, "/v1/tenants/acme/calls").iter().any(|call| call["state"] == "answered").then_some(())
     });
     for (phone, mine, others) in [(&caller, low, high), (&callee, high, low)] {
-        let heard = eventually(Duration::from_secs(20), "three seconds of sound", || {
+        let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
             phone.heard().filter(|heard| heard.seconds_of_sound() > 3.0)
         });
-        assert!(heard.share(others) > 0.8, "the other's tone: {}\n{}", heard.share(others), phone.log());
-        assert!(heard.share(mine) < 0.05, "no echo of the own tone: {}", heard.share(mine));
+        assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
+        assert!(heard.share(mine) < 0.05, "the phone hears its own tone: {}", heard.share(mine));
     }
 
     callee.hang_up();

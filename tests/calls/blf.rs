@@ -1,4 +1,4 @@
-//! Phones show who talks: on any path, and without the node that told them first.
+//! BLF and instant messages, across nodes and after the failure of the notifying node.
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
@@ -18,7 +18,7 @@ fn a_lamp_follows_a_colleague_and_outlives_its_node() {
     for account in [&a, &b, &w] {
         (1..=3).for_each(|node| demo.await_registrations(node, account, 1));
     }
-    // The lamp of whoever calls, too.
+    // Subscribe to the caller's BLF too.
     let mut second = Phone::registered(&demo, &w, 3);
     second.watch(&a.number, "dialog");
     second.is_shown(FREE);
@@ -26,7 +26,7 @@ fn a_lamp_follows_a_colleague_and_outlives_its_node() {
     let first = watcher.is_shown(FREE);
     assert!(first.get("Subscription-State").is_some_and(|state| state.starts_with("active")), "{first:?}");
 
-    // A call that is answered, and one that is refused.
+    // One call is answered, and one is rejected.
     let mut out = ann.call(&b.number);
     let mut ring = ben.rings();
     watcher.is_shown(RINGS);
@@ -47,7 +47,7 @@ fn a_lamp_follows_a_colleague_and_outlives_its_node() {
     ann.expect(&mut refused, 486);
     watcher.is_shown(FREE);
 
-    // Without the node that told it, another one does.
+    // After the notifying node fails, another node sends the NOTIFYs.
     demo.kill(1);
     watcher.turn_to(demo.sip(2));
     let mut out = ann.call(&b.number);
@@ -62,7 +62,7 @@ fn a_lamp_follows_a_colleague_and_outlives_its_node() {
     assert_eq!(watcher.watch_for(&mut watching, 0).status(), Some(200));
     let last = watcher.is_shown(FREE);
     assert!(last.get("Subscription-State").is_some_and(|state| state.starts_with("terminated")), "{last:?}");
-    assert_eq!(watcher.watch_for(&mut watching, 600).status(), Some(481), "it is over");
+    assert_eq!(watcher.watch_for(&mut watching, 600).status(), Some(481), "the subscription has ended");
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn a_text_waits_for_a_phone_that_is_away() {
     assert!(text.get("From").is_some_and(|from| from.contains(&format!("sip:{}@", a.number))), "{text:?}");
     ben.reply(&text, 200, "OK");
     ben.register();
-    assert!(!ben.hears("MESSAGE", Duration::from_secs(1)), "he has it");
+    assert!(!ben.hears("MESSAGE", Duration::from_secs(1)), "the message is delivered only once");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Phones that speak SIP over a WebSocket at the API's address, as browsers do, and the API over HTTPS.
+//! SIP over WebSocket on the API's port, as browsers use it, and the API over HTTPS.
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Phone, Stream};
@@ -11,13 +11,13 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::sync::Arc;
 
-/// TLS that trusts this certificate alone.
+/// A TLS client that trusts only this certificate.
 fn tls(stream: TcpStream, certificate: &Path, name: &str) -> Box<dyn Stream> {
     let mut trusted = RootCertStore::empty();
-    trusted.add(CertificateDer::from_pem_file(certificate).expect("a certificate")).expect("one to trust");
+    trusted.add(CertificateDer::from_pem_file(certificate).expect("a certificate")).expect("a valid root certificate");
     let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()
-        .expect("versions")
+        .expect("TLS versions")
         .with_root_certificates(trusted)
         .with_no_client_auth();
     let name = ServerName::try_from(name.to_owned()).expect("a name");
@@ -37,10 +37,10 @@ fn registration(demo: &Demo, account: &Account) -> Option<serde_json::Value> {
     rows.into_iter().find(|row| row["number"] == account.number.as_str())
 }
 
-/// A whole call each way, each ended by the other side.
+/// One complete call in each direction.
 fn call_each_other(browser: &mut Phone, desk: &mut Phone) {
-    browser.try_call(desk, SOON).expect("a whole call");
-    desk.try_call(browser, SOON).expect("a whole call");
+    browser.try_call(desk, SOON).expect("a complete call");
+    desk.try_call(browser, SOON).expect("a complete call");
 }
 
 #[test]
@@ -74,11 +74,11 @@ fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure()
     assert!(ladder.contains("Via: SIP/2.0/WSS "), "{ladder}");
 
     drop(secure);
-    eventually(SOON, "the closed tab is no phone any more", || {
+    eventually(SOON, "the closed tab is unregistered", || {
         registration(&demo, &c).is_none().then_some(())
     });
 
-    // The command line trusts whom it is told to trust.
+    // The CLI trusts the certificates in `SSL_CERT_FILE`.
     let asked = |api: &str, trusted: &Path| {
         let api = format!("{api}://127.0.{}.1:8080", demo.net);
         let ca = format!("SSL_CERT_FILE={}", trusted.display());
@@ -89,5 +89,5 @@ fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure()
     assert!(status.contains("n1"), "{status}");
     let (code, _, error) = asked("https", Path::new("/etc/ssl/certs/ca-certificates.crt"));
     assert!(code == 1 && error.contains("is not trusted") && error.contains("SSL_CERT_FILE"), "{error}");
-    assert_eq!(asked("http", &cert).0, 0, "in clear on this machine");
+    assert_eq!(asked("http", &cert).0, 0, "plain HTTP works from the same machine");
 }

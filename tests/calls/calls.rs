@@ -1,4 +1,4 @@
-//! Calls between phones of one cluster, step by step, with the facts that the operator sees of them.
+//! Basic calls and registrations within one cluster, and how the API and the CLI show them.
 
 use crate::support;
 use crate::support::demo::Demo;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
-/// A caller at n1 and a registered phone at n2, that all nodes know.
+/// A caller on n1, and a callee on n2 whose registration n1 knows.
 fn two_phones() -> (Phone, Phone) {
     let (a, b) = (DEMO.account(), DEMO.account());
     let caller = Phone::registered(&DEMO, &a, 1);
@@ -20,7 +20,7 @@ fn two_phones() -> (Phone, Phone) {
     (caller, callee)
 }
 
-/// The same two, talking.
+/// The same two phones in an answered call.
 fn talking() -> (Phone, Call, Phone, Call) {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
@@ -295,7 +295,7 @@ fn the_operator_can_end_a_call() {
     caller.ended(&out);
     callee.ended(&inc);
     DEMO.await_no_calls(&caller.account);
-    eventually(SOON, "the hang-up stands in the audit", || {
+    eventually(SOON, "the hangup in the audit log", || {
         let audit = DEMO.items(2, "/v1/audit");
         let named = |one: &serde_json::Value| one["action"] == format!("hang up call {id}").as_str();
         let record = audit.into_iter().find(named)?;
@@ -332,7 +332,7 @@ fn an_unanswered_call_rings_until_the_caller_gives_up() {
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
     caller.response(&mut out, 180);
-    assert!(!callee.hears("CANCEL", Duration::from_secs(3)), "it may ring for three seconds");
+    assert!(!callee.hears("CANCEL", Duration::from_secs(3)), "the phone keeps ringing for three seconds");
     caller.cancel(&out);
     callee.cancelled(&inc);
     caller.expect(&mut out, 487);
@@ -344,7 +344,7 @@ fn a_call_that_nobody_answers_ends_after_a_minute_with_480() {
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
-    assert!(callee.hears("CANCEL", Duration::from_secs(75)), "the switch gives up by itself");
+    assert!(callee.hears("CANCEL", Duration::from_secs(75)), "the ring timeout cancels the call");
     callee.refuse_cancelled(&inc);
     caller.expect(&mut out, 480);
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
@@ -363,7 +363,7 @@ fn no_log_holds_a_password_or_token() {
     assert!(!logs.contains(DEMO.token()), "the operator's token is in a log");
     let leaked = DEMO.accounts().iter().find(|account| logs.contains(&account.password));
     assert_eq!(leaked, None);
-    assert!(!logs.contains("response=\""), "an answer to a challenge is in a log");
+    assert!(!logs.contains("response=\""), "a Digest response is in a log");
 }
 
 #[test]
@@ -404,7 +404,7 @@ fn a_bye_from_a_stranger_who_knows_the_tag_alone_ends_no_call() {
 fn whoever_takes_a_call_as_its_node_dies_is_rung_again_and_has_it_then() {
     let demo = Demo::start();
     let caller = Phone::registered(&demo, &demo.account(), 1);
-    // Phones ring before the log has their call, and only what it has outlives a node.
+    // Phones ring before the call is committed, and only a committed call survives its node.
     let Ringing { mut caller, mut out, mut callee, inc: mut ring } = Ringing::begin(&demo, caller, 2);
     demo.kill(1);
     callee.answer(&mut ring, 200, "OK");

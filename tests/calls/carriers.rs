@@ -1,5 +1,5 @@
-//! Calls to outside and from there, by a carrier that Kamailio plays. It is found by its name: dnsmasq says where it listens (RFC 3263), and
-//! that nobody is at the first of its addresses.
+//! Inbound and outbound PSTN calls, with Kamailio as the carrier. dnsmasq serves the carrier's NAPTR and SRV records
+//! (RFC 3263), and the first SRV target is dead.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Demo, Guarded};
@@ -15,7 +15,7 @@ use std::process::Stdio;
 
 const PASSWORD: &str = "trunk-secret-73";
 
-/// Hosts of the test's subnet. The carrier's first address is dead.
+/// Host numbers in the test's subnet. The carrier's first address is dead.
 const DEAD: u8 = 90;
 const CARRIER: u8 = 91;
 const SUBSCRIBER: u8 = 92;
@@ -43,12 +43,12 @@ fn name_server(net: u8) -> Guarded {
     Guarded::start(Path::new("/usr/sbin/dnsmasq"), &arguments, Stdio::null(), Stdio::inherit())
 }
 
-/// Two phones, one outside number, a carrier; nodes that ask that name server.
+/// A cluster with two extensions, one DID and one trunk, whose nodes use the test's name server.
 fn demo(net: u8) -> Demo {
     let dir = scratch(&format!("demo-{net}"));
     let names = dir.join("resolv.conf");
     std::fs::write(&names, format!("nameserver 127.0.{net}.{DNS}\noptions timeout:1\n"))
-        .expect("a list of name servers");
+        .expect("resolv.conf is written");
     let apply = format!(
         "tenants:
   - name: acme
@@ -68,13 +68,13 @@ trunks:
 "
     );
     std::fs::write(dir.join("apply.yaml"), apply).expect("the apply file");
-    // A mount of its own hides the machine's list from the nodes alone.
+    // A private mount namespace replaces `resolv.conf` for the nodes only.
     let script = format!("mount --bind {} /etc/resolv.conf && exec \"$0\" \"$@\"", names.display());
     let settings = ["unshare", "--mount", "sh", "-c", &script].map(str::to_owned).into();
     Demo::start_as(net, dir, &settings)
 }
 
-/// Who has not registered there is sought at `node`.
+/// Starts the carrier. It sends calls for unregistered numbers to `node`.
 fn carrier(demo: &Demo, at: Ipv4Addr, subscriber: Ipv4Addr, node: SocketAddrV4) -> Guarded {
     let words = include_str!("../data/carrier.cfg")
         .replace("@LISTEN@", &format!("{at}:5060"))
@@ -99,7 +99,7 @@ fn calls_go_out_and_come_in_by_a_carrier_and_outlive_their_node() {
     let at = |ip| SocketAddrV4::new(ip, 5060);
     let mut outside = Phone::at(&outside, at(subscriber), at(proxy));
 
-    let mut out = eventually(SOON, "the carrier is found", || {
+    let mut out = eventually(SOON, "the carrier's name is resolved", || {
         let mut out = ann.call("0049301234567");
         let status = ann.response(&mut out, 100).status()?;
         (status < 200).then_some(out)
@@ -113,7 +113,7 @@ fn calls_go_out_and_come_in_by_a_carrier_and_outlive_their_node() {
     outside.acknowledged(&inc);
 
     demo.kill(1);
-    // The other node of its site goes on.
+    // The other node at the same site takes over.
     ann.turn_to(demo.sip(2));
     for (phone, call) in [(&mut ann, &mut out), (&mut outside, &mut inc)] {
         let told = phone.is_told(call);
@@ -124,13 +124,13 @@ fn calls_go_out_and_come_in_by_a_carrier_and_outlive_their_node() {
     assert!(ann.hears("BYE", SOON));
     let cdr_of = |direction: &str| {
         let is_it = |cdr: &Value| cdr["direction"] == direction && cdr["status"] == "answered";
-        eventually(SOON, "its CDR", || demo.items(2, "/v1/cdrs").into_iter().find(is_it))
+        eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").into_iter().find(is_it))
     };
     let cdr = cdr_of("outbound");
     assert_eq!((&cdr["trunk"], &cdr["to"]), (&"carrier".into(), &"+49301234567".into()), "{cdr}");
 
     let mut ann = Phone::registered(&demo, &account, 3);
-    // Beside the one that she had at the lost node.
+    // The binding from the failed node still exists too.
     demo.await_registrations(2, &account, 2);
     let mut out = outside.call_untried("sip:442075866660@carrier.example");
     let mut inc = ann.rings();
@@ -166,20 +166,20 @@ fn a_carrier_knows_where_the_switch_is_also_after_the_node_that_said_so_died() {
         let mut out = outside.call_untried("sip:+442075866660@carrier.example");
         let within = std::time::Duration::from_millis(500);
         let mut inc = ann.rung_within(within)?;
-        // Also the place of the lost node is rung, and a refusal would wait for what is said there.
+        // The call also forks to the failed node's binding, so a rejection would wait for that branch to time out.
         ann.answer(&mut inc, 200, "OK");
         outside.expect(&mut out, 200);
         outside.hang_up(&mut out);
         ann.ended(&inc);
         Some(())
     };
-    eventually(2 * SOON, "the carrier to find the switch", &mut rings);
-    // A call whose end only the killed node knows would go on.
-    eventually(SOON, "the call's end elsewhere", || {
+    eventually(2 * SOON, "an inbound call after the trunk registers", &mut rings);
+    // Wait until the hangup is replicated. Otherwise another node would take the call over.
+    eventually(SOON, "the hangup is replicated", || {
         demo.items(others[0], "/v1/calls").is_empty().then_some(())
     });
     demo.kill(leader);
-    eventually(3 * SOON, "the carrier to find the next node", &mut rings);
+    eventually(3 * SOON, "an inbound call after the new leader registers", &mut rings);
 }
 
 #[test]
@@ -201,13 +201,13 @@ fn a_carrier_has_so_many_channels_and_is_asked_whether_it_is_there() {
     let [mut ann, mut ben] = [0, 1].map(|at: usize| Phone::registered(&demo, &accounts[at], 1));
     let [mut first, mut second] = carriers.map(|at| Phone::at(&accounts[0], at, demo.sip(1)));
 
-    // The first carrier has room for one call.
+    // The first trunk has one channel.
     let mut one = ann.call("0049301234567");
     let mut answered = first.rings();
     first.answer(&mut answered, 200, "OK");
     ann.expect(&mut one, 200);
     first.acknowledged(&answered);
-    eventually(SOON, "the call is known", || {
+    eventually(SOON, "the answer is committed", || {
         demo.items(1, "/v1/calls").iter().any(|call| call["state"] == "answered").then_some(())
     });
     let mut other = ben.call("0049301234568");
@@ -220,8 +220,8 @@ fn a_carrier_has_so_many_channels_and_is_asked_whether_it_is_there() {
     assert!(first.hears("BYE", SOON));
     demo.await_no_calls(&accounts[0]);
 
-    // Nobody looks after it now: it says nothing to OPTIONS, and is tried after the second one.
-    eventually(std::time::Duration::from_secs(20), "it is avoided", || {
+    // The first carrier stops responding to OPTIONS, so it is tried after the second.
+    eventually(std::time::Duration::from_secs(20), "the first carrier is avoided", || {
         demo.logs().contains("a carrier takes no calls there").then_some(())
     });
     let mut out = ann.call("0049301234569");
@@ -265,7 +265,7 @@ fn calls_at_once_at_three_nodes_pass_no_carriers_channels() {
     for (nth, mut call) in answered {
         phones[nth].hang_up(&mut call);
     }
-    // Neither was rung once too often.
+    // Neither carrier received more calls than it has channels.
     taken.into_iter().for_each(Sipp::finish);
 }
 
@@ -285,7 +285,7 @@ fn help_is_called_at_the_last_node_and_recorded_when_the_others_are_back() {
     for node in [1, 2] {
         demo.kill(node);
     }
-    // An election is never over so soon.
+    // An election cannot finish in this time.
     std::thread::sleep(std::time::Duration::from_millis(400));
 
     let mut out = ann.call("999");
@@ -298,7 +298,7 @@ fn help_is_called_at_the_last_node_and_recorded_when_the_others_are_back() {
     }
     let has_quorum = || demo.status(3).is_some_and(|status| status["quorum"] == true);
     eventually(SOON, "a quorum", || has_quorum().then_some(()));
-    eventually(SOON, "the others know of it", || (!demo.items(1, "/v1/calls").is_empty()).then_some(()));
+    eventually(SOON, "the call is replicated", || (!demo.items(1, "/v1/calls").is_empty()).then_some(()));
     assert!(!help.hears("BYE", std::time::Duration::from_secs(2)));
     assert_eq!(help.bye(&mut inc).status(), Some(200));
     assert!(ann.hears("BYE", SOON));
@@ -340,7 +340,7 @@ fn a_carrier_that_refuses_most_calls_comes_last_at_all_nodes() {
     let told = eventually(SOON, "an event", || events.told().into_iter().find(is_it));
     assert_eq!((&told["trunk"], &told["cause"]), (&"a".into(), &"few_taken".into()), "{told}");
     (1..=3).for_each(|node| {
-        eventually(SOON, "the other one first", || (goes_to(node) == "b").then_some(()));
+        eventually(SOON, "the second trunk is preferred", || (goes_to(node) == "b").then_some(()));
     });
     let mut out = ann.call("004930123456");
     let mut inc = second.incoming();

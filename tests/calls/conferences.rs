@@ -1,4 +1,5 @@
-//! People at three nodes meet in a room: each hears the others and not himself, also when the node dies where they meet.
+//! Conferences with participants on three nodes. Each participant hears only the others, also after the mixing node
+//! fails.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -9,7 +10,7 @@ use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-/// What a node shows of the room.
+/// The conference as this node's API shows it.
 fn room(demo: &Demo, node: u8) -> Value {
     let (status, body) =
         demo.get(node, "/v1/tenants/acme/rooms/board?consistent=true").expect("the node answers");
@@ -17,9 +18,9 @@ fn room(demo: &Demo, node: u8) -> Value {
     serde_json::from_str(&body).expect("JSON")
 }
 
-/// Who is there by now, the first one first.
+/// Waits until exactly these participants are present, in joining order.
 fn await_present(demo: &Demo, node: u8, numbers: &[&str]) {
-    eventually(Duration::from_secs(15), "they are there", || {
+    eventually(Duration::from_secs(15), "the participants are present", || {
         let shown = room(demo, node);
         let present = shown["present"].as_array().expect("a list");
         present
@@ -30,9 +31,9 @@ fn await_present(demo: &Demo, node: u8, numbers: &[&str]) {
     });
 }
 
-/// All calls are at one node; which.
+/// Waits until all calls are on one node, and returns its name.
 fn meeting_place(demo: &Demo, asked: u8, count: usize) -> String {
-    eventually(SOON, "all meet at one node", || {
+    eventually(SOON, "all calls are on one node", || {
         let calls = demo.items(asked, "/v1/calls");
         let mut nodes: Vec<String> =
             calls.iter().map(|call| call["node"].as_str().unwrap_or_default().to_owned()).collect();
@@ -41,7 +42,7 @@ fn meeting_place(demo: &Demo, asked: u8, count: usize) -> String {
     })
 }
 
-/// Each hears in his last second the tones of all others, and not his own.
+/// Waits until each phone's last second of audio has every other phone's tone, and not its own.
 fn all_hear_each_other(phones: &[(Baresip, f64)]) {
     for (at, (phone, own)) in phones.iter().enumerate() {
         let hears_others = || {
@@ -86,11 +87,11 @@ fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
     await_present(&demo, 3, &[&a.number]);
     let bob = phone(b, 2, 900.0);
     await_present(&demo, 3, &[&a.number, &b.number]);
-    assert_eq!(meeting_place(&demo, 3, 2), "n1", "where the first one is");
+    assert_eq!(meeting_place(&demo, 3, 2), "n1", "the first participant's node mixes");
 
-    // He is no moderator. A star begins anew: it is not known when his first keys are heard.
+    // Carla is not a moderator and needs the PIN. `*` restarts the entry, because the first DTMF digits may be missed.
     let carla = phone(c, 3, 1300.0);
-    eventually(Duration::from_secs(30), "the PIN is right", || {
+    eventually(Duration::from_secs(30), "the PIN is accepted", || {
         "*4711".chars().for_each(|key| carla.0.command("sndcode", &key.to_string()));
         std::thread::sleep(Duration::from_secs(1));
         (room(&demo, 1)["present"].as_array()?.len() == 3).then_some(())
@@ -101,16 +102,16 @@ fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
 
     demo.kill(1);
     await_present(&demo, 3, &[&a.number, &b.number, &c.number]);
-    eventually(Duration::from_secs(10), "they meet elsewhere", || {
+    eventually(Duration::from_secs(10), "the conference moves to another node", || {
         (meeting_place(&demo, 3, 3) != "n1").then_some(())
     });
     all_hear_each_other(&phones);
 
-    // Who is muted is not heard; and nobody else comes into a room that is locked.
+    // A muted participant is not heard, and a locked conference admits no one.
     let call = room(&demo, 2)["present"][1]["call"].as_str().expect("an id").to_owned();
     let path = format!("/v1/tenants/acme/rooms/board/present/{call}");
     assert_eq!(demo.ask(2, "PUT", &path, r#"{"muted": true}"#).expect("an answer").0, 200);
-    eventually(Duration::from_secs(10), "the others don't hear him", || {
+    eventually(Duration::from_secs(10), "the muted participant is silent", || {
         let heard = phones[0].0.heard()?.last_second();
         (heard.share(900.0) < 0.05 && heard.share(1300.0) > 0.5).then_some(())
     });
@@ -123,7 +124,7 @@ fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
     carla.hang_up();
     await_present(&demo, 3, &[&a.number, &b.number]);
     carla.command("dial", &format!("sip:800@{}", c.domain));
-    eventually(Duration::from_secs(15), "he hears that it is locked", || {
+    eventually(Duration::from_secs(15), "the prompt for a locked conference", || {
         carla.heard().filter(|heard| heard.holds(&crate::support::tone::prompt("room-locked")) > 0.9)
     });
     phones.iter().for_each(|(phone, _)| phone.hang_up());
@@ -149,7 +150,7 @@ fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_lo
     };
     let ann = phone(a, 1, 500.0);
     await_present(&demo, 3, &[&a.number]);
-    // His tone is what he says for a name: she hears it before he is in, and then him.
+    // Bob's tone is recorded as the name. Ann hears it as the announcement, and then live.
     let bob = phone(b, 2, 900.0);
     await_present(&demo, 3, &[&a.number, &b.number]);
     let phones = [(ann, 500.0), (bob, 900.0)];
@@ -159,7 +160,7 @@ fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_lo
     await_present(&demo, 3, &[&b.number]);
     std::thread::sleep(Duration::from_secs(3));
     phones[1].0.hang_up();
-    let recordings = eventually(Duration::from_secs(30), "both parts are kept", || {
+    let recordings = eventually(Duration::from_secs(30), "both recordings are stored", || {
         let found = demo.items(3, "/v1/tenants/acme/recordings");
         (found.len() == 2).then_some(found)
     });
@@ -193,18 +194,18 @@ fn a_caller_at_another_node_hears_one_stream_at_a_time_and_a_guesser_of_pins_is_
     await_present(&demo, 2, &[&a.number]);
 
     let (mut bob, mut call, end) = at_the_door(&b, 2);
-    let (old, last) = eventually(SOON, "he is asked", || end.streams(Duration::from_millis(100)).pop());
+    let (old, last) = eventually(SOON, "the PIN prompt", || end.streams(Duration::from_millis(100)).pop());
     "4711".chars().for_each(|key| bob.press(&mut call, key));
     bob.is_told(&call);
     let heard = end.streams(Duration::from_secs(2));
-    let moved = heard.iter().position(|(ssrc, _)| *ssrc != old).expect("the room's stream");
+    let moved = heard.iter().position(|(ssrc, _)| *ssrc != old).expect("the conference's stream");
     assert!((1..3_000).contains(&heard[moved].1.wrapping_sub(last)), "{last}, then {heard:?}");
     assert!(heard[moved..].iter().filter(|(ssrc, _)| *ssrc == old).count() < 25, "{heard:?}");
 
-    // A star before the length of the longer PIN uses up none of a call's three tries.
+    // A `*` before the length of the longer PIN does not use up any of the call's three attempts.
     let (mut guesser, mut call, _end) = at_the_door(&c, 3);
     (1000..1020).for_each(|pin| format!("*{pin}").chars().for_each(|key| guesser.press(&mut call, key)));
-    eventually(SOON, "all nodes know", || {
+    eventually(SOON, "the PIN lockout is replicated", || {
         (room(&demo, 2)["pins_refused"] == json!(["inside"])).then_some(())
     });
     let (mut guesser, call, _end) = at_the_door(&c, 2);

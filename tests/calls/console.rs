@@ -1,4 +1,4 @@
-//! The phone in the console: Chromium and baresip talk through the switch.
+//! The console and its WebRTC softphone, tested with Chromium and baresip.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -17,7 +17,7 @@ const DESKS: f64 = 1300.0;
 /// The tone of the prompt `beep`.
 const BEEP: f64 = 1000.0;
 
-/// A desk phone at this node calls a browser, which answers. Ann is at the browser.
+/// A browser softphone (Ann) and a desk phone (Ben).
 struct Talk {
     demo: Demo,
     browser: Browser,
@@ -51,7 +51,7 @@ impl Talk {
         self.demo.await_no_calls(&self.ann);
     }
 
-    /// From now on the desk phone hears the browser, and the browser the desk phone.
+    /// Waits until new audio flows in both directions.
     fn both_hear(&mut self) {
         self.browser.hears(DESKS);
         let before = self.desk.heard().map_or(0.0, |heard| heard.seconds());
@@ -68,7 +68,7 @@ fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
     talk.rings_and_is_answered();
     talk.both_hear();
 
-    // The node that has the browser's connection, and then the one that has the call.
+    // Kill the node with the browser's WebSocket, and then the node that owns the call.
     talk.demo.kill(1);
     talk.both_hear();
     talk.demo.restart(1);
@@ -76,8 +76,8 @@ fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
     talk.demo.kill(3);
     talk.both_hear();
 
-    // On hold the keys stay. baresip ends its recording when it is put on hold.
-    // baresip is frozen meanwhile, so "Resume" is clicked while the hold's re-INVITE is still unanswered.
+    // Hold keeps the SRTP keys. baresip stops recording when it is put on hold. It is frozen here, so "Resume" is
+    // clicked while the hold's re-INVITE is still unanswered.
     talk.desk.signal("-STOP");
     talk.browser.click("Hold");
     talk.browser.sees("On hold");
@@ -101,7 +101,7 @@ fn a_page_that_is_loaded_anew_takes_its_call_back_and_nobody_hangs_up() {
     talk.both_hear();
     talk.hang_up();
 
-    // One that the page began itself, too.
+    // The same for a call that the browser placed.
     talk.browser.type_in("Number", &talk.ben.number);
     talk.browser.click("Call");
     talk.both_hear();
@@ -122,7 +122,7 @@ fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
         .order(&json!({"do": "another tab", "url": format!("http://127.0.{}.1:8080", talk.demo.net)}));
     talk.browser.sees("Ready");
 
-    // The second tab answers, and goes on when the first is closed.
+    // The second tab answers, and keeps the call when the first tab is closed.
     talk.rings_and_is_answered();
     talk.browser.order(&json!({"do": "turn to", "tab": 0}));
     talk.both_hear();
@@ -213,7 +213,7 @@ fn a_new_customer_has_two_phones_that_ring() {
     milton.hears(BROWSERS);
 }
 
-/// A picture of README, if it is to be taken anew.
+/// Updates a screenshot for the README, if `TANDEM_REWRITE` is set.
 fn take_picture(browser: &mut Browser, name: &str) {
     if std::env::var_os("TANDEM_REWRITE").is_some() {
         let path = format!("{}/docs/pictures/{name}.png", env!("CARGO_MANIFEST_DIR"));
@@ -221,7 +221,7 @@ fn take_picture(browser: &mut Browser, name: &str) {
     }
 }
 
-/// How long it was silent at most, as the page says.
+/// The longest audio gap that the page reports.
 fn silence_ms(browser: &mut Browser) -> u32 {
     let said = browser.order(&json!({"do": "read", "text": "Longest silence: "}));
     let digits: String = said.as_str().unwrap_or_default().chars().filter(char::is_ascii_digit).collect();
@@ -241,7 +241,7 @@ fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
     browser.click("Pull the plug of the call's node");
     let silence = silence_ms(&mut browser);
     assert!(u128::from(silence) < timing::limit(Duration::from_secs(5)).as_millis(), "{silence} ms");
-    // From another node, for the one that served it is down.
+    // The page reloads from another node, because the node that served it is down.
     browser.click("Load this page anew in the middle of a sentence");
     browser.sees("Talks");
     browser.click("Start n1");
@@ -249,8 +249,8 @@ fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
     browser.click("Freeze n3 for 30 s");
     browser.click("Hang up");
     browser.sees("Ready");
-    // The node that heard of it may be the one that stands still.
-    let cdrs = eventually(Duration::from_secs(30), "the call's record", || {
+    // The node that received the BYE may be the frozen one.
+    let cdrs = eventually(Duration::from_secs(30), "the CDR", || {
         let found = demo.items(1, "/v1/tenants/acme/cdrs");
         (!found.is_empty()).then_some(found)
     });
@@ -281,7 +281,7 @@ fn the_demos_people_spend_a_pound_a_thief_spends_nothing_and_a_school_answers() 
     browser.click("Call the exam-results line");
     browser.sees("Talks");
     ["4", "2", "#"].iter().for_each(|key| browser.click(key));
-    // Until he has heard his mark, and goodbye.
+    // Wait until the result and the goodbye prompt have played.
     browser.sees("Ready");
     assert!(!demo.logs().contains("a flow's server does not answer"));
     browser.order(&json!({"do": "follow", "name": "Change the flow"}));
@@ -343,7 +343,7 @@ fn a_public_demo_is_opened_by_its_link_over_https() {
     eventually(SOON, "the colleague's voice", || {
         browser.order(&json!({"do": "tone"})).as_f64().filter(|tone| *tone > 0.0)
     });
-    // The buttons are heard there too.
+    // The fault buttons work in a public demo too.
     browser.order(&json!({"do": "follow", "name": "Break it"}));
     browser.click("Kill n3");
     browser.sees("n3: down");
@@ -379,24 +379,24 @@ fn who_leads_a_conference_invites_mutes_and_sends_away_and_hears_it_later() {
     browser.order(&json!({"do": "follow", "name": "Recordings"}));
     browser.click("Open");
     browser.click("Listen");
-    eventually(SOON, "it is in the audit that she listens", || {
+    eventually(SOON, "the playback in the audit log", || {
         let audit = demo.items(1, "/v1/audit");
         audit.iter().any(|one| one.to_string().contains("listen to recording acme/")).then_some(())
     });
 
-    // What she sets for herself. What is open lies over all else.
+    // The user's own settings. Reload first, because the open panel covers the page.
     browser.does("reload");
     browser.order(&json!({"do": "follow", "name": "Your settings"}));
     browser.type_in("Your PIN at other phones", "0815");
     browser.click("Save");
     browser.sees("Saved.");
     browser.click("Set");
-    eventually(SOON, "she is to be called", || {
+    eventually(SOON, "the wake-up call is scheduled", || {
         let appointments = demo.items(2, "/v1/tenants/acme/appointments");
         appointments.iter().any(|one| one["calls"] == a.number).then_some(())
     });
     browser.click("Take it back");
-    eventually(SOON, "it is taken back", || {
+    eventually(SOON, "the wake-up call is cancelled", || {
         demo.items(2, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }

@@ -1,4 +1,4 @@
-//! Calls to outside that cost money: the balance pays for them to the last unit, for no more, and whichever node has them.
+//! Prepaid outbound calls: the balance can be spent to the last unit but not exceeded, on any node.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant};
 
-/// A demo whose first tenant has this balance, and the carrier's address. Germany costs 0.10 for each minute that begins, Great Britain
-/// 0.01 for each second.
+/// Starts a cluster whose first tenant has this balance, and returns it with the carrier's address. Germany costs 0.10
+/// per started minute, and Great Britain 0.01 per second.
 fn paying(balance: &str) -> (Demo, SocketAddrV4) {
     let demo = Demo::start();
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
@@ -81,7 +81,7 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
         eventually(SOON, "the balance", || (balance(&demo, node) == amounts("0.00", "0.00")).then_some(()));
     });
     let told =
-        eventually(SOON, "a record of each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
+        eventually(SOON, "a CDR for each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
     let (paid, refused): (Vec<&Value>, Vec<&Value>) =
         told.iter().partition(|cdr| cdr["status"] == "answered");
     assert!(paid.len() == 10 && paid.iter().all(|cdr| cdr["cost"] == "0.10"), "{paid:?}");
@@ -102,12 +102,12 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     let entered = demo.json(2, &["account", "top-up", "acme", "5.00", "--reason", "transfer 4711"]);
     assert_eq!(entered["balance"], "5.00", "{entered}");
     assert_eq!(demo.cli(2, &["account", "adjust", "acme", "-5.000001", "--reason", "a slip"]).0, 1);
-    eventually(SOON, "the entry elsewhere", || (balance(&demo, 1) == amounts("5.00", "0.00")).then_some(()));
+    eventually(SOON, "the top-up on another node", || (balance(&demo, 1) == amounts("5.00", "0.00")).then_some(()));
     let (_, exported) = demo.get(1, "/v1/config").expect("the node answers");
-    assert!(exported.contains(r#""balance":"5.00""#), "an export has the present balance: {exported}");
+    assert!(exported.contains(r#""balance":"5.00""#), "an export has the current balance: {exported}");
     (1..=3).for_each(|node| {
         let agree = |found: (String, String)| found.1.ends_with("agree").then_some(());
-        eventually(SOON, "the books to be added up", || demo.finding(node, node, "books").and_then(agree));
+        eventually(SOON, "the ledger is reconciled", || demo.finding(node, node, "books").and_then(agree));
     });
 }
 
@@ -123,11 +123,11 @@ fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
     let begun = Instant::now();
     let mut calls = Vec::new();
     for nth in 0..48 {
-        // Premium rate here and abroad, and a satellite's.
+        // Domestic premium rate, international premium rate, and satellite.
         let number = ["09098790", "00499001", "00870776"][nth % 3];
         calls.push((nth % 3, phones[nth % 3].call(&format!("{number}{nth:06}"))));
     }
-    // Each node takes ten calls of an extension in a second; the others hear 503.
+    // Each node accepts ten calls a second from one extension, and answers the rest with 503.
     let answers = calls.into_iter().map(|(phone, mut call)| phones[phone].response(&mut call, 200).status());
     let (barred, others): (Vec<_>, Vec<_>) = answers.partition(|status| *status == Some(403));
     assert!(barred.len() >= 20 && others.iter().all(|status| *status == Some(503)), "{barred:?} {others:?}");
@@ -141,14 +141,14 @@ fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
     assert!(!outside.hears("INVITE", Duration::from_millis(300)));
     assert_eq!(balance(&demo, 1), amounts("100.00", "0.00"));
 
-    // Nor an ordinary number, until somebody has seen to it; colleagues hear him all the same.
+    // The block covers ordinary PSTN numbers until it is lifted. Internal calls still work.
     let mut ordinary = phones[0].call("02079460123");
     phones[0].expect(&mut ordinary, 403);
     let mut inside = phones[0].call(&colleague.number);
     let mut rings = colleague_phone.rings();
     colleague_phone.answer(&mut rings, 486, "Busy Here");
     phones[0].expect(&mut inside, 486);
-    // He sets no forward any more, and one that he has set is named.
+    // A blocked extension cannot set call forwarding, and lifting the block reports any existing forward.
     let mut sets = phones[0].call("*43+4930123456");
     phones[0].expect(&mut sets, 603);
     let forwarded = json!({"number": thief.number, "forward": {"no_answer": "+4930654321"}});
@@ -180,7 +180,7 @@ fn a_call_ends_with_the_money_also_at_another_node() {
     ann.expect(&mut out, 200);
     outside.acknowledged(&inc);
     let answered = Instant::now();
-    // The one who talks has it all.
+    // The first call has reserved the whole balance.
     let mut other = ben.call("02079460124");
     ben.expect(&mut other, 402);
 
@@ -193,7 +193,7 @@ fn a_call_ends_with_the_money_also_at_another_node() {
     assert!(ann.hears("BYE", Duration::from_secs(30)) && outside.hears("BYE", SOON));
     assert!(answered.elapsed() >= Duration::from_secs(11), "{:?}", answered.elapsed());
     let is_it = |cdr: &Value| cdr["status"] == "answered";
-    let cdr = eventually(SOON, "its record", || demo.items(2, "/v1/cdrs").into_iter().find(is_it));
+    let cdr = eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").into_iter().find(is_it));
     assert_eq!((&cdr["cause"], &cdr["cost"]), (&"no_credit".into(), &"0.12".into()), "{cdr}");
     assert_eq!(balance(&demo, 3), amounts("0.00", "0.00"));
 }
@@ -223,13 +223,13 @@ fn a_resellers_own_account_pays_for_its_customers_calls_by_its_own_prices() {
     outside.ended(&inc);
 
     let spent = |node: u8, tenant: &str| demo.json(node, &["balance", tenant])["balance"].clone();
-    eventually(SOON, "both to have paid", || {
+    eventually(SOON, "both accounts are charged", || {
         ((spent(1, "acme"), spent(3, "globex")) == ("0.90".into(), "0.01".into())).then_some(())
     });
     let entries = demo.items(3, "/v1/tenants/globex/ledger");
     assert_eq!((&entries[0]["amount"], &entries[0]["cdr"]), (&"-0.04".into(), &cdrs(&demo)[0]["id"]));
 
-    // Its customer has enough, the reseller has not.
+    // The customer has enough credit, but the reseller does not.
     let mut out = ann.call("004930123456");
     ann.expect(&mut out, 402);
 }
@@ -260,7 +260,7 @@ fn calls_of_a_wrong_list_are_rated_anew_and_the_difference_is_given_back_once() 
     assert_eq!(balance(&demo, 1), amounts("9.90", "0.00"));
     let done = order(&[]);
     assert_eq!((&done["changed"], &done["changes"][0]["after"]), (&json!(1), &json!("0.04")), "{done}");
-    assert_eq!(order(&[])["changed"], 0, "once is enough");
+    assert_eq!(order(&[])["changed"], 0, "a second run changes nothing");
     let entry = &demo.items(3, "/v1/tenants/acme/ledger")[0];
     assert_eq!(
         (&entry["amount"], &entry["reason"]),
@@ -270,12 +270,12 @@ fn calls_of_a_wrong_list_are_rated_anew_and_the_difference_is_given_back_once() 
     (1..=3).for_each(|node| {
         eventually(SOON, "the balance", || (balance(&demo, node) == amounts("9.96", "0.00")).then_some(()));
         let agree = |found: (String, String)| found.1.ends_with("agree").then_some(());
-        eventually(SOON, "the books to be added up", || demo.finding(node, node, "books").and_then(agree));
+        eventually(SOON, "the ledger is reconciled", || demo.finding(node, node, "books").and_then(agree));
     });
     assert_eq!(demo.json(2, &["balance"])[0]["balance"], "9.96");
 }
 
-/// As the cluster writes it: the time of its last change.
+/// The cluster time of the newest ledger entry.
 fn last_entry(demo: &Demo) -> String {
     let entries = demo.items(1, "/v1/tenants/acme/ledger");
     entries[0]["time"].as_str().expect("a time").to_owned()

@@ -1,4 +1,4 @@
-//! What the edge refuses: copies of credentials, credentials for another number, requests that can't be read.
+//! Hostile and unusual input: replayed credentials, credentials for another URI, malformed requests and RTP injection.
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Message, Phone};
@@ -13,7 +13,7 @@ use tandem_phones::digest::{Algorithm, Challenge, Credentials};
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
-/// A request outside of a dialog, from the phone's user to itself.
+/// An out-of-dialog request from the phone's user to itself.
 fn request(phone: &Phone, method: &str, uri: &str, cseq: &str) -> Message {
     let record = format!("<sip:{}@{}>", phone.account.number, phone.account.domain);
     Message::request(method, uri)
@@ -34,7 +34,7 @@ fn answer(phone: &mut Phone, request: &Message) -> Message {
     phone.next(SOON, fits).expect("a final response")
 }
 
-/// The challenge of a REGISTER.
+/// Sends a REGISTER without credentials and returns the challenge.
 fn challenge(phone: &mut Phone, uri: &str) -> Challenge {
     let first = request(phone, "REGISTER", uri, "1 REGISTER");
     let refusal = answer(phone, &first);
@@ -114,7 +114,7 @@ fn what_a_phone_dials_begins_no_line_of_a_log_or_table_and_bends_no_column() {
     assert!(!shown.contains('\u{1b}'), "{shown:?}");
     let column = shown.find("TENANT").expect("a heading");
     for line in shown.lines().skip(1) {
-        assert!(line.get(column..).is_some_and(|rest| rest.starts_with("acme  ")), "not straight:\n{shown}");
+        assert!(line.get(column..).is_some_and(|rest| rest.starts_with("acme  ")), "misaligned:\n{shown}");
     }
     let (code, classic, _) = DEMO.cli(1, &["cdrs", "--layout", "classic"]);
     assert_eq!(code, 0);
@@ -143,7 +143,7 @@ fn a_number_with_parameters_rings_who_has_the_number() {
     DEMO.await_registrations(1, &callee.account, 1);
     let mut caller = Phone::new(&DEMO, &caller, 1);
     caller.call(&format!("{};phone-context={}", callee.account.number, callee.account.domain));
-    callee.next(SOON, |m| m.method() == Some("INVITE")).expect("it rings");
+    callee.next(SOON, |m| m.method() == Some("INVITE")).expect("an INVITE");
 }
 
 #[test]
@@ -163,7 +163,7 @@ fn a_phone_that_sends_from_one_port_is_answered_at_the_other_that_it_names() {
     assert!(answer[..len].starts_with(b"SIP/2.0 401"));
 }
 
-/// Sends sound to these ports until it is told to stop; what came back.
+/// Sends RTP to these ports until `stop` is set. Returns the number of packets received in return.
 fn spray(ports: [SocketAddrV4; 2], stop: &AtomicBool) -> usize {
     let stranger = UdpSocket::bind("127.99.99.98:0").expect("a free port");
     stranger.set_nonblocking(true).expect("a socket");
@@ -187,7 +187,7 @@ fn a_stranger_who_sprays_sound_at_a_call_mutes_nobody_and_hears_nobody() {
     let (mut caller, mut callee) = two_phones(&DEMO, (1, 1));
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
-    // As behind a translator: where its description points, nobody is.
+    // Simulate NAT: the SDP address is unreachable.
     let described = callee.sdp("sendrecv").replace(&callee.audio().ip().to_string(), "127.99.99.99");
     callee.answer_with(&mut inc, &described);
     let ports = [Call::audio_of(&caller.expect(&mut out, 200)), Call::audio_of(&inc.invite)];
@@ -195,18 +195,18 @@ fn a_stranger_who_sprays_sound_at_a_call_mutes_nobody_and_hears_nobody() {
     let stop = AtomicBool::new(false);
     let stolen = std::thread::scope(|scope| {
         let stranger = scope.spawn(|| spray(ports, &stop));
-        // He is first.
+        // The attacker's RTP arrives first.
         std::thread::sleep(Duration::from_millis(200));
         let heard = rtp::talk(&ends, 0, Duration::from_secs(1));
-        // Both are silent for longer than a phone that is muted may be.
+        // Both phones stay silent for longer than a muted phone may.
         std::thread::sleep(Duration::from_millis(3_500));
         let again = rtp::talk(&ends, 1, Duration::from_secs(1));
         stop.store(true, Ordering::Relaxed);
-        // Of the first packets each way some come before the other end is known.
+        // The first packets in each direction may arrive before the other end is latched.
         assert!(heard[0].lost <= 2 && again[0].lost == 0, "{heard:?} {again:?}");
-        stranger.join().expect("the stranger")
+        stranger.join().expect("the attacker's thread")
     });
-    assert_eq!(stolen, 0, "packets of the parties went to the stranger");
+    assert_eq!(stolen, 0, "RTP was leaked to the attacker");
     caller.hang_up(&mut out);
     callee.ended(&inc);
 }

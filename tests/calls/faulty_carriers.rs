@@ -1,4 +1,5 @@
-//! Carriers that do what no carrier should, each played by a SIPp: the caller hears something that is true, soon, and no call is left over.
+//! Misbehaving carriers, each played by SIPp. The caller promptly gets an accurate response, and no call is left
+//! behind.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -32,7 +33,8 @@ fn sends(text: &str) -> String {
     format!("<send><![CDATA[\n{text}\n]]></send>")
 }
 
-/// What a carrier does; what the caller hears, and from whom. `good` is the carrier that is asked after it: everybody is busy there.
+/// Each case has a name, the carrier's scenario, and the caller's expected status with the trunk in the CDR. `good` is
+/// the fallback trunk, which always answers 486.
 fn cases() -> Vec<(&'static str, String, &'static str)> {
     let over = |start: &str| says(start, "", "") + ACK;
     let answers = |headers: &str, body: &str| says("200 OK", headers, body) + ACK;
@@ -123,7 +125,7 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
         })
         .collect();
     (1..=3).for_each(|node| {
-        eventually(4 * SOON, "all calls to be over", || {
+        eventually(4 * SOON, "all calls have ended", || {
             demo.items(node, "/v1/calls").is_empty().then_some(())
         });
     });
@@ -134,13 +136,14 @@ fn whatever_a_carrier_does_the_caller_hears_soon_what_is_true() {
     let found: Vec<_> = cases.iter().zip(found).map(|((name, ..), found)| (*name, found)).collect();
     let expected: Vec<_> = cases.iter().map(|(name, _, expected)| (*name, (*expected).to_owned())).collect();
     assert_eq!(found, expected);
-    assert!(cdrs.iter().any(|cdr| cdr["cost"] == "0.10"), "who is answered pays: {cdrs:?}");
+    assert!(cdrs.iter().any(|cdr| cdr["cost"] == "0.10"), "an answered call is charged: {cdrs:?}");
     for cdr in heard.iter().zip(1..).filter(|(status, _)| **status != 200).filter_map(|(_, nth)| cdr(nth)) {
-        assert!(cdr["cost"].is_null() || cdr["cost"] == "0.00", "who is refused pays nothing: {cdr}");
+        assert!(cdr["cost"].is_null() || cdr["cost"] == "0.00", "a failed call is free: {cdr}");
     }
 }
 
-/// The first carrier plays something, and fails; the second one answers with another codec. Many phones listen to the first answer alone.
+/// The first carrier sends early media and fails; the second answers with another codec. Many phones use only the first
+/// SDP answer.
 #[test]
 fn a_second_carrier_with_another_codec_is_heard_after_the_first_one_has_played() {
     let demo = Demo::start();
@@ -164,7 +167,7 @@ fn a_second_carrier_with_another_codec_is_heard_after_the_first_one_has_played()
     caller.command("dial", &format!("sip:{number}@{}", account.domain));
     for (phone, others) in [(&caller, high), (&outside, low)] {
         let heard =
-            eventually(4 * SOON, "sound", || phone.heard().filter(|heard| heard.seconds_of_sound() > 2.0));
+            eventually(4 * SOON, "audio", || phone.heard().filter(|heard| heard.seconds_of_sound() > 2.0));
         assert!(heard.last_second().share(others) > 0.8, "{}", phone.log());
     }
     caller.hang_up();
@@ -188,7 +191,7 @@ fn when_no_carrier_is_left_the_caller_knows_at_once() {
             outside.reply(&inc.invite, 486, "Busy Here");
             ann.expect(&mut out, 486);
             let took = since.elapsed();
-            // An extension may begin ten calls in a second.
+            // An extension may place ten calls a second.
             std::thread::sleep(Duration::from_millis(110));
             took
         })

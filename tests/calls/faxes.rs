@@ -1,4 +1,4 @@
-//! Faxes by sound and by T.38. Both machines are the switch's own: Debian has no other that speaks SIP.
+//! Fax over G.711 and T.38. Tandem plays both machines, because Debian has no other SIP fax machine.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -13,11 +13,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tandem_phones::message::Message;
 
-/// Two pages: a black field at the top left of the first, at the bottom right of the second.
+/// Two pages, with a black box at the top left of the first and at the bottom right of the second.
 const LETTER: &str = include_str!("../data/letter.pdf");
-/// The letter takes a fifth of this.
+/// The timeout for a fax. The letter takes about a fifth of it.
 const FAXED: Duration = Duration::from_secs(120);
-/// Dots of a page as it is compared.
+/// The size in pixels at which pages are compared.
 const ACROSS: usize = 20;
 const DOWN: usize = 28;
 
@@ -29,7 +29,7 @@ fn quarters(pdf: &Path, page: u8) -> [f64; 4] {
         .args(["-gray", "-f", &page, "-l", &page, "-scale-to-x", &size[0], "-scale-to-y", &size[1]])
         .arg(pdf)
         .output()
-        .expect("pdftoppm is there");
+        .expect("pdftoppm is installed");
     let dots = drawn.stdout.len().checked_sub(ACROSS * DOWN).expect("a page");
     let dots = &drawn.stdout[dots..];
     let mut dark = [0.0; 4];
@@ -52,10 +52,10 @@ fn send_letter(demo: &Demo, by: &str, to: &str) {
     put(demo, "PUT", "/v1/tenants/acme/appointments/offer", &fax.to_string());
 }
 
-/// The tenant's first message, which has to look like the letter.
+/// Waits for the tenant's first message, and checks that it looks like the letter.
 fn await_letter(demo: &Demo, tenant: &str) -> Value {
     let messages = format!("/v1/tenants/{tenant}/messages");
-    let message = eventually(FAXED, "the fax is there", || demo.items(3, &messages).into_iter().next());
+    let message = eventually(FAXED, "the fax is received", || demo.items(3, &messages).into_iter().next());
     assert_eq!(message["pages"], 2, "{message}");
     let came = demo.dir.join("came.pdf");
     let id = message["id"].as_str().expect("an id");
@@ -100,7 +100,7 @@ fn between_tenants(demo: &Demo, by: &str) {
         (1..=3).filter_map(|node| std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log"))).ok());
     let logs: String = logs.collect();
     assert!(logs.lines().any(|line| line.contains("a fax is over") && line.contains(by)), "{logs}");
-    eventually(Duration::from_secs(30), "its sender knows that it went through", || {
+    eventually(Duration::from_secs(30), "the scheduled fax is completed", || {
         demo.items(1, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
     let mails = eventually(Duration::from_secs(30), "the mail", || {
@@ -114,24 +114,24 @@ fn between_tenants(demo: &Demo, by: &str) {
     );
 }
 
-/// Number 600 leads to this step.
+/// Routes number 600 to this fax step.
 fn take_faxes(demo: &Demo, step: &Value) {
     let config = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "fax"}}],
         "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": step}}}]}]});
     put(demo, "POST", "/v1/config", &config.to_string());
 }
 
-/// The description of a gateway that speaks T.38 at 9,600 bit/s.
+/// The SDP of a T.38 gateway at 9,600 bit/s.
 fn t38_of(gateway: &Phone) -> String {
     let sdp = gateway.sdp("sendrecv");
-    let (session, _) = sdp.split_once("m=audio").expect("a line for sound");
+    let (session, _) = sdp.split_once("m=audio").expect("an audio line");
     format!(
         "{session}m=image {} udptl t38\r\na=T38FaxVersion:0\r\na=T38MaxBitRate:9600\r\n",
         gateway.audio().port()
     )
 }
 
-/// A gateway's socket, which sends to where the switch has said.
+/// A gateway's socket, connected to the T.38 address in Tandem's SDP.
 fn socket_of(gateway: &Phone, told: &Message) -> UdpSocket {
     let text = String::from_utf8_lossy(&told.to_bytes()).into_owned();
     let after =
@@ -143,7 +143,7 @@ fn socket_of(gateway: &Phone, told: &Message) -> UdpSocket {
     socket
 }
 
-/// Passes datagrams on, and loses two in a row of every ten.
+/// Relays datagrams, and drops two consecutive ones out of every ten.
 fn carry_badly(from: &UdpSocket, to: &UdpSocket, is_over: &AtomicBool) {
     let (mut buffer, mut count, until) = ([0; 2048], 0, Instant::now() + FAXED);
     while !is_over.load(Ordering::Relaxed) && Instant::now() < until {
@@ -186,9 +186,9 @@ fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_sessi
         await_letter(&demo, "acme");
         is_over.store(true, Ordering::Relaxed);
     });
-    // Machines hang up as soon as they have all.
+    // Fax machines hang up as soon as the transmission is complete.
     called.bye(&mut sent);
-    eventually(SOON, "it is not sent again", || {
+    eventually(SOON, "the fax is not retried", || {
         demo.items(1, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }

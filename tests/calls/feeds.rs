@@ -1,4 +1,5 @@
-//! The provider's own server is told of each CDR, also of those that were made while it or the node that told it was away.
+//! CDR feeds: the provider's server gets every CDR, including those written while the server or the sending node was
+//! down.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -20,7 +21,7 @@ fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
     let mut phones = [1, 2, 3].map(|node| Phone::registered(&demo, &account, node));
     let mut calls = |nodes: &[usize]| {
         for node in nodes {
-            // Nobody has this number: one CDR.
+            // An unknown number produces one CDR.
             let mut call = phones[node - 1].call("555");
             phones[node - 1].expect(&mut call, 404);
         }
@@ -51,7 +52,7 @@ fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
     let made = || {
         let cdrs = demo.items(others[0] as u8, "/v1/cdrs");
         let id = |cdr: &Value| cdr["id"].as_str().expect("an id").to_owned();
-        // The oldest was there before the feed.
+        // Skip the oldest CDR, which predates the feed.
         cdrs.iter().rev().skip(1).map(id).collect::<BTreeSet<String>>()
     };
     let mut told = BTreeSet::new();
@@ -62,7 +63,7 @@ fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
         told.clone()
     };
     take(&first.body);
-    eventually(6 * SOON, "all of them", || {
+    eventually(6 * SOON, "all CDRs are delivered", || {
         let asked = asked.recv_timeout(SOON).ok()?;
         (take(&asked.body) == made()).then_some(())
     });
@@ -87,7 +88,7 @@ fn neither_a_redirect_nor_another_feeds_silent_server_loses_or_delays_a_cdr() {
     let mut call = phone.call("555");
     phone.expect(&mut call, 404);
 
-    // Each retry comes while the silent feed's request is still open: that has 20 s.
+    // Each retry happens while the silent feed's request is still pending; that request times out after 20 s.
     for next in [302, 308] {
         assert_eq!(asked.recv_timeout(SOON).expect("the CDR is posted").request_line(), "POST /old");
         status.store(next, Ordering::SeqCst);
@@ -141,7 +142,7 @@ fn each_node_writes_every_cdr_into_files_once() {
             let rows: Vec<String> =
                 texts.flat_map(|text| text.lines().skip(1).map(str::to_owned).collect::<Vec<_>>()).collect();
             let ids: BTreeSet<&str> = rows.iter().filter_map(|row| row.split(',').next()).collect();
-            assert_eq!(ids.len(), rows.len(), "one stands there twice");
+            assert_eq!(ids.len(), rows.len(), "a CDR is duplicated");
             (rows.len() == count).then_some(())
         };
         eventually(4 * SOON, "all CDRs", lines);

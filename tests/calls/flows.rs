@@ -1,4 +1,5 @@
-//! The ways to a phone: several flows of one phone, a flow whose node is lost, a phone that falls silent, a Path.
+//! Flows to a phone: several flows of one phone (RFC 5626), a failed flow node, an unresponsive phone, and Path (RFC
+//! 3327).
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Account, Demo};
@@ -10,13 +11,13 @@ use std::time::Duration;
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
-/// What this node lists of an extension's phones.
+/// An extension's registrations as this node lists them.
 fn listed(demo: &Demo, node: u8, account: &Account) -> Vec<Value> {
     let all = demo.items(node, &format!("/v1/tenants/{}/registrations", account.tenant));
     all.into_iter().filter(|one| one["number"] == account.number.as_str()).collect()
 }
 
-/// A flow of one phone, over TCP to this node.
+/// Registers one flow of a phone, over TCP to this node.
 fn flow(account: &Account, node: u8, reg_id: u8) -> Phone {
     let mut phone = Phone::over_tcp(&DEMO, account, node);
     phone.registers_with = vec![("Supported", "path, outbound")];
@@ -47,7 +48,7 @@ fn the_flows_of_a_phone_to_two_nodes_are_tried_one_after_the_other() {
     caller.hang_up(&mut out);
     first.ended(&inc);
 
-    // Its second connection closes: calls reach it by the first.
+    // After the second connection closes, calls use the first.
     drop(second);
     DEMO.await_registrations(3, &account, 1);
     let mut out = caller.call(&account.number);
@@ -97,14 +98,14 @@ fn a_phone_on_udp_that_does_not_answer_is_unreachable_stays_registered_and_is_fo
     let account = DEMO.account();
     let mut phone = Phone::registered(&DEMO, &account, 2);
     let registered = std::time::Instant::now();
-    // Nothing is read and nothing is answered, for longer than a phone goes without being asked three times.
+    // The phone ignores everything for longer than three OPTIONS pings take.
     let listed_as = |state: &str| {
         let listed = listed(&DEMO, 1, &account);
         listed.len() == 1 && listed[0]["state"] == state
     };
-    eventually(SOON, "it is registered", || listed_as("ok").then_some(()));
-    eventually(Duration::from_secs(60), "it is unreachable", || listed_as("unreachable").then_some(()));
-    assert!(registered.elapsed() >= Duration::from_secs(24), "it was asked too soon");
+    eventually(SOON, "the phone is registered", || listed_as("ok").then_some(()));
+    eventually(Duration::from_secs(60), "the phone is unreachable", || listed_as("unreachable").then_some(()));
+    assert!(registered.elapsed() >= Duration::from_secs(24), "the phone was pinged too soon");
     answering_until(&mut phone, 1, "ok", Duration::from_secs(60));
 }
 
@@ -118,7 +119,7 @@ fn a_phone_of_a_lost_node_is_called_at_its_address_and_one_on_a_connection_is_go
     demo.await_registrations(1, &account, 2);
     let mut caller = Phone::registered(&demo, &other, 1);
     demo.kill(3);
-    eventually(SOON, "what is left is unproven", || {
+    eventually(SOON, "only the UDP binding remains, as unproven", || {
         let listed = listed(&demo, 1, &account);
         (listed.len() == 1 && listed[0]["state"] == "unproven").then_some(())
     });

@@ -1,4 +1,4 @@
-//! A call goes after a person, with real sound: who answers hears who calls, and talks to him after pressing 1.
+//! Follow-me with real audio: the callee hears the caller's name, and presses 1 to accept the call.
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
@@ -17,7 +17,7 @@ fn a_person_hears_who_calls_before_he_takes_the_call() {
     let (low, middle, high) = (500.0, 900.0, 1300.0);
     let caller = Baresip::start(&a, demo.host(), demo.sip(1), low);
     let mobile = Baresip::start(&b, demo.host(), demo.sip(2), high);
-    // Something answers there that presses nothing.
+    // This phone acts as a voicemail system: it answers but sends no DTMF.
     let voicemail = Baresip::start(&c, demo.host(), demo.sip(3), middle);
     for account in [&a, &b, &c] {
         demo.await_registrations(1, account, 1);
@@ -25,20 +25,20 @@ fn a_person_hears_who_calls_before_he_takes_the_call() {
     caller.command("dial", &format!("sip:600@{}", a.domain));
     let accept = tone::prompt("accept-call");
     for phone in [&mobile, &voicemail] {
-        eventually(Duration::from_secs(30), "who answers is asked", || {
+        eventually(Duration::from_secs(30), "the confirmation prompt", || {
             phone.heard().filter(|heard| heard.holds(&accept) > 0.9)
         });
     }
-    // What the caller said when he was asked for his name.
+    // The recorded name is the caller's tone.
     eventually(SOON, "the name", || mobile.heard().filter(|heard| heard.seconds_of(low) >= 1));
     let of_others = |phone: &Baresip, tone: f64| phone.heard().map_or(0, |heard| heard.seconds_of(tone));
-    assert_eq!((of_others(&caller, middle), of_others(&caller, high)), (0, 0), "nobody is through yet");
+    assert_eq!((of_others(&caller, middle), of_others(&caller, high)), (0, 0), "no callee is connected yet");
 
     ivr::press(&mobile, "1", |heard| heard.last_second().share(low) > 0.8);
-    eventually(SOON, "the caller hears him", || {
+    eventually(SOON, "the caller hears the callee", || {
         caller.heard().filter(|heard| heard.last_second().share(high) > 0.8)
     });
-    eventually(SOON, "the other one is left", || {
+    eventually(SOON, "the other leg is dropped", || {
         (demo.items(1, "/v1/calls")[0]["legs"].as_array()?.len() == 2).then_some(())
     });
     caller.hang_up();

@@ -1,4 +1,5 @@
-//! Calls that go elsewhere because somebody wants it so, by a code at his phone: all lamps show who is not to be disturbed.
+//! Call forwarding, do not disturb (with BLF), speed dial and intercom by feature code, and the features that a plan
+//! enables.
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
@@ -43,7 +44,7 @@ fn calls_go_where_the_person_who_is_called_has_said() {
     carla.ended(&inc);
     demo.await_no_calls(a);
 
-    // Who takes his calls reaches him; and who declines is as good as busy.
+    // The forwarding target can still reach the forwarding extension. 603 Decline counts as busy.
     let mut back = carla.call(&b.number);
     let mut declined = ben.rings();
     ben.answer(&mut declined, 603, "Decline");
@@ -59,7 +60,7 @@ fn calls_go_where_the_person_who_is_called_has_said() {
     dials(&mut ben, &format!("*42{}", c.number));
     let mut out = ann.call(&b.number);
     let mut inc = carla.rings();
-    assert!(!ben.hears("INVITE", std::time::Duration::from_millis(300)), "he is not rung");
+    assert!(!ben.hears("INVITE", std::time::Duration::from_millis(300)), "the forwarding phone does not ring");
     carla.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     carla.hang_up(&mut inc);

@@ -1,11 +1,11 @@
-//! Kamailio as a client, like many gateways: it reads the first challenge alone, and knows MD5 alone. It fails once, and is let in when it
-//! comes again.
+//! Kamailio as a registering client. Like many gateways, it reads only the first challenge and supports only MD5. Its
+//! first attempt fails, and its retry succeeds.
 
 use crate::support::demo::Demo;
 use crate::support::proxy::kamailio;
 use std::net::SocketAddrV4;
 
-/// The columns of Kamailio's table of registrations, and the version of that table.
+/// The columns of Kamailio's `uacreg` table, and that table's version.
 const COLUMNS: &str = "id(int,auto) l_uuid(string) l_username(string) l_domain(string) r_username(string) \
     r_domain(string) realm(string) auth_username(string) auth_password(string) auth_ha1(string,null) auth_proxy(string) \
     expires(int) flags(int) reg_delay(int) contact_addr(string,null) socket(string,null)\n";

@@ -1,4 +1,4 @@
-//! Numbers whose owners pay for the calls that they get.
+//! Inbound rating: DIDs whose owners pay for the calls that they receive.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{answered, carrier, deck};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 const TOLL_FREE: &str = "sip:+44800123456@127.0.0.1";
 
-/// acme has a toll-free number and a plain one; globex resells to it.
+/// acme has a toll-free DID and an ordinary one. globex is its reseller.
 fn config(balance: &str, per_minute: &str, increments: &str) -> Value {
     let number = |number| json!({"number": number, "to": {"extension": "101"}});
     json!({
@@ -22,9 +22,9 @@ fn config(balance: &str, per_minute: &str, increments: &str) -> Value {
     })
 }
 
-/// The CDRs of the one call that there was, and then the balances of acme and globex.
+/// The CDRs of the only call, followed by the balances of acme and globex.
 fn books(demo: &Demo) -> Vec<String> {
-    let cdrs = eventually(SOON, "its CDRs", || Some(demo.items(2, "/v1/cdrs")).filter(|all| !all.is_empty()));
+    let cdrs = eventually(SOON, "the CDRs", || Some(demo.items(2, "/v1/cdrs")).filter(|all| !all.is_empty()));
     assert!(cdrs.iter().all(|cdr| cdr["interaction"] == cdrs[0]["interaction"]), "{cdrs:?}");
     let mut lines: Vec<String> = cdrs
         .iter()
@@ -92,7 +92,7 @@ fn the_last_money_is_shared_with_a_forward_and_no_guard_turns_callers_away() {
     let mut out = outside.call_untried(TOLL_FREE);
     let rings = ann.incoming();
     ann.redirect(&rings, "<sip:+4930123@acme.example>");
-    // A number that is busy is rung once.
+    // A busy number is called only once.
     let mut inc = outside.rings();
     outside.answer(&mut inc, 486, "Busy Here");
     outside.expect(&mut out, 486);

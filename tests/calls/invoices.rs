@@ -1,4 +1,4 @@
-//! The month ends: its invoice is written once, though the node dies that would write it, and is sent by e-mail.
+//! At the end of a month exactly one invoice is issued and emailed, even if the leader fails at that moment.
 #![cfg(feature = "faults")]
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
@@ -13,10 +13,10 @@ use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant};
 
-/// Until the month ends: a cluster starts in it, and somebody calls. What is left then is skipped.
+/// The time left in the month at the start, enough to boot a cluster and make a call. The test then skips the rest.
 const LEFT: Duration = Duration::from_secs(600);
 
-/// How far a clock has to be set off for that, where the tenants are.
+/// The time until the month ends in the tenants' time zone.
 fn until_the_month_ends() -> SignedDuration {
     let now = Zoned::now().in_tz("Europe/London").expect("a zone");
     let next = now.last_of_month().and_then(|last| last.checked_add(1.day())).expect("a day");

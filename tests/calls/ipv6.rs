@@ -1,4 +1,4 @@
-//! A node that has IPv6 addresses alone: phones register over UDP, TCP, TLS and a WebSocket, and hear each other.
+//! An IPv6-only node: phones register over UDP, TCP, TLS and WebSocket, and have two-way audio.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -99,10 +99,10 @@ fn phones_of_a_node_with_ipv6_alone_hear_each_other() {
     });
     caller.dial(&b);
     for (phone, others) in [(&caller, high), (&callee, low)] {
-        let heard = eventually(Duration::from_secs(20), "three seconds of sound", || {
+        let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
             phone.heard().filter(|heard| heard.seconds_of_sound() > 3.0)
         });
-        assert!(heard.share(others) > 0.8, "the other's tone: {}\n{}", heard.share(others), phone.log());
+        assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
     }
     callee.hang_up();
     let cdrs = eventually(SOON, "a CDR", || {

@@ -1,4 +1,4 @@
-//! A callflow with real sound: baresip hears the prompt, presses a key, and talks to the phone behind it.
+//! IVR with real audio: baresip hears the prompt, sends DTMF, and is transferred to an extension.
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
@@ -24,7 +24,7 @@ fn a_caller_hears_the_menu_and_is_put_through_by_a_key() {
 
     ivr::press(&caller, "1", |heard| heard.last_second().share(high) > 0.8);
     for (phone, others) in [(&caller, high), (&callee, low)] {
-        eventually(Duration::from_secs(20), "the other one's tone", || {
+        eventually(Duration::from_secs(20), "the remote tone", || {
             phone.heard().filter(|heard| heard.last_second().share(others) > 0.8)
         });
     }

@@ -1,4 +1,4 @@
-//! Price lists of carriers and of the provider: what is imported counts at all nodes, and the cheapest carrier gets the call.
+//! LCR: imported rate decks take effect on all nodes, and the cheapest carrier gets the call.
 #![cfg(feature = "faults")]
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-/// Imports a price list with these rows, of a file like those that carriers send.
+/// Imports these rows into a rate deck, from a CSV file like those that carriers send.
 fn import(demo: &Demo, deck: &str, rows: &str, more: &[&str]) -> (i32, String, String) {
     let file = demo.dir.join(format!("{deck}.csv"));
     std::fs::write(&file, format!("Destination;Dial code;Rate\n{rows}")).expect("the demo's directory");
@@ -24,7 +24,8 @@ fn imported(demo: &Demo, deck: &str, rows: &str, more: &[&str]) -> Value {
     serde_json::from_str(&out).expect("JSON")
 }
 
-/// To which trunk a call from Ann to Germany goes by now, or why to none, as these nodes have it.
+/// Waits until these nodes route a call from 101 to Germany to the expected trunk, or refuse it with the expected
+/// cause.
 fn await_decision(demo: &Demo, nodes: &[u8], expected: &str) {
     let asked = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
     for &node in nodes {
@@ -55,7 +56,7 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     assert_eq!((&told["rows"], &told["new"]), (&2.into(), &2.into()), "{told}");
     imported(&demo, "first", "Germany;0049;0.03\n", &[]);
     imported(&demo, "second", "Germany;49;0.02\nBerlin;4930;0.04\n", &[]);
-    // By the longest prefix of each list, not by the cheapest row.
+    // Each deck is compared by its longest matching prefix, not by its cheapest row.
     await_decision(&demo, &[1, 2, 3], "first");
 
     let (ann, other) = (demo.account_of("acme", "101"), demo.account());
@@ -69,10 +70,10 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
     second.ended(&inc);
-    let cdr = eventually(SOON, "its CDR", || demo.items(1, "/v1/tenants/acme/cdrs").into_iter().next());
+    let cdr = eventually(SOON, "the CDR", || demo.items(1, "/v1/tenants/acme/cdrs").into_iter().next());
     assert_eq!((&cdr["cost"], &cdr["trunk"]), (&"0.000833".into(), &"second".into()), "{cdr}");
 
-    // Node 2 tries the first one last for a while. A new list is looked at first; a bad one changes nothing.
+    // After the 503, node 2 tries the first trunk last for a while. A dry run and an invalid file both change nothing.
     let rows = "Germany;49;0.01\nBerlin;4930;0.02\n";
     let told = imported(&demo, "second", rows, &["--dry-run"]);
     assert_eq!((&told["cheaper"], &told["dearer"]), (&2.into(), &0.into()), "{told}");
@@ -88,7 +89,7 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     let (code, _, errors) = demo.cli(1, &["rates", "rollback", "--deck", "retail"]);
     assert_eq!(code, 0, "{errors}");
     await_decision(&demo, &[1, 3], "second");
-    // A rollback right after an import takes back that very one.
+    // A rollback right after an import reverts that import.
     imported(&demo, "second", "Germany;49;9.00\n", &[]);
     assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "second"]).0, 0);
     assert_eq!(demo.json(1, &["rates", "versions", "--deck", "second"])[0]["rows"], 2);
@@ -97,7 +98,7 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
         versions.as_array().expect("a list").iter().filter_map(|one| one["state"].as_str()).collect();
     assert_eq!(states, ["in_force", "over"]);
 
-    // It comes into force by itself, and outlives the node that took it.
+    // A future version takes effect on its own, even after the importing node has failed.
     let until_then = Duration::from_secs(600);
     let soon = jiff::Timestamp::now() + until_then;
     imported(&demo, "first", "Germany;49;0.001\n", &["--since", &soon.to_string()]);
@@ -105,11 +106,11 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     let asked = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
     assert_eq!(demo.json(1, &asked)["decision"]["target"], "second");
     demo.set_clocks_ahead(&[1, 3], until_then);
-    eventually(3 * SOON, "the list to come into force", || {
+    eventually(3 * SOON, "the new rates take effect", || {
         [1, 3].iter().all(|node| demo.json(*node, &asked)["decision"]["target"] == "first").then_some(())
     });
 
-    // What the provider pays is no tenant's business.
+    // Tenants must not see the provider's costs.
     let (_, made) = demo.ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme"}"#).expect("the node answers");
     let made: Value = serde_json::from_str(&made).expect("JSON");
     let token = made["token"].as_str().expect("a token");

@@ -1,4 +1,4 @@
-//! Messages by e-mail, to a real server that sometimes refuses.
+//! Voicemail to email, through a real SMTP server that sometimes rejects mail.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -39,7 +39,7 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
         demo.metric(leader, "tandem_mails_refused_total").filter(|refused| *refused >= 1.0)
     });
 
-    // The node that sends them dies; the next one's mail is taken, but it never hears of that.
+    // The sending node dies. The server accepts the next node's mail, but does not confirm it.
     demo.kill(leader);
     std::fs::write(folder.join("forget"), "").expect("a file");
     std::fs::remove_file(folder.join("refuse")).expect("a file");
@@ -60,7 +60,7 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
     let sent = || {
         (1..=3).filter(|node| *node != leader).filter_map(|node| demo.metric(node, "tandem_mails_sent_total"))
     };
-    eventually(Duration::from_secs(20), "it is done", || sent().any(|sent| sent >= 1.0).then_some(()));
+    eventually(Duration::from_secs(20), "the mail is counted as sent", || sent().any(|sent| sent >= 1.0).then_some(()));
     assert_eq!(demo.items(other, "/v1/tenants/acme/messages").len(), 1, "the message itself stays");
 }
 
@@ -81,7 +81,7 @@ fn a_silent_relay_is_passed_over_and_tried_last() {
     for count in 1..=2 {
         let mut call = caller.call("600");
         let answer = caller.expect(&mut call, 200);
-        // Through the greeting, and a few seconds more.
+        // Send audio through the greeting and for a few seconds more.
         End::new(caller.audio(), Call::audio_of(&answer)).speak(Duration::from_secs(9));
         caller.hang_up(&mut call);
         eventually(SOON * 4, "the second relay has the mail", || {

@@ -1,4 +1,4 @@
-//! What a caller and a callee notice: calls between phones of all kinds, and who may make them.
+//! End-to-end tests of calls and calling features, with phones and carriers of all kinds.
 //!
 //! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
 

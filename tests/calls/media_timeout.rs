@@ -1,4 +1,4 @@
-//! A call in which nobody is heard is ended by the switch.
+//! Media timeout: Tandem ends a call that has no RTP.
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
@@ -8,7 +8,7 @@ use crate::support::timing;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// Calls are ended after three seconds without media.
+/// A cluster that ends calls after three seconds without media.
 fn impatient() -> Demo {
     Demo::start().reconfigured(|_, config| config.replace("[rtp]\n", "[rtp]\nno_media_s = 3\n"))
 }
@@ -52,12 +52,12 @@ fn a_call_whose_phone_vanished_ends_and_is_billed_up_to_the_last_that_was_heard(
         scope.spawn(|| alice.speak(Duration::from_secs(42)));
         bob.speak(Duration::from_secs(4));
         drop((bob, callee));
-        // It is given 32 seconds to say that it is there (RFC 3261, timer F).
+        // The silent phone has 32 seconds to respond (RFC 3261, timer F).
         sleep(Duration::from_secs(28));
         let bye = caller.ended(&out);
         assert!(bye.get("Reason").is_some_and(|why| why.contains("No media")), "{:?}", bye.get("Reason"));
     });
     let cdr = demo.cdr(&a, &b.number);
-    let billed = cdr["billed_s"].as_u64().expect("a figure");
+    let billed = cdr["billed_s"].as_u64().expect("a number");
     assert!((4..=timing::seconds(8)).contains(&billed) && cdr["cause"] == "no_media", "{cdr}");
 }

@@ -1,4 +1,4 @@
-//! Paid calls while there is no quorum: nobody pays for more than he talked, and the carrier hears of the end.
+//! Billing without a quorum: a call is never billed for longer than it lasted, and the carrier gets a BYE.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{answered, carrier, deck};
@@ -10,7 +10,7 @@ use serde_json::json;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// A call to outside at this node, for a cent a second.
+/// An outbound call on this node, at one cent a second.
 fn paid_call(demo: &Demo, node: u8, balance: &str) -> Talk {
     let tenant = json!({"name": "acme", "account": {"balance": balance, "rate_deck": "retail"}});
     let mut callee =
@@ -23,11 +23,11 @@ fn paid_call(demo: &Demo, node: u8, balance: &str) -> Talk {
     Talk { caller, out, callee, inc, answer }
 }
 
-/// The nodes come back, and the carrier gets its BYE. Gives the seconds that are billed, and the cause.
+/// Restarts the nodes and expects a BYE at the carrier. Returns the billed seconds and the cause.
 fn ends_after_restart(demo: &Demo, nodes: &[u8], talk: &mut Talk) -> (u64, String) {
     nodes.iter().for_each(|node| demo.restart(*node));
-    assert!(talk.callee.hears("BYE", 3 * SOON), "the carrier goes on charging");
-    let cdr = eventually(3 * SOON, "its CDR", || demo.items(1, "/v1/cdrs").pop());
+    assert!(talk.callee.hears("BYE", 3 * SOON), "the carrier got no BYE");
+    let cdr = eventually(3 * SOON, "the CDR", || demo.items(1, "/v1/cdrs").pop());
     (cdr["billed_s"].as_u64().expect("seconds"), cdr["cause"].as_str().expect("a cause").to_owned())
 }
 
@@ -39,7 +39,7 @@ fn a_call_that_ends_without_a_quorum_is_billed_until_then() {
     sleep(Duration::from_secs(8));
     talk.caller.hang_up(&mut talk.out);
     let talked_s = began.elapsed().as_secs();
-    // Longer than a transaction lasts.
+    // Wait longer than a SIP transaction timeout.
     sleep(Duration::from_secs(36));
     let (billed_s, cause) = ends_after_restart(&demo, &[2, 3], &mut talk);
     assert!(
@@ -62,7 +62,7 @@ fn a_call_that_goes_on_over_a_short_stop_of_all_nodes_is_billed_for_its_whole_le
     sleep(Duration::from_secs(2));
     talk.end();
     let talked_s = began.elapsed().as_secs();
-    let cdr = eventually(SOON, "its CDR", || demo.items(1, "/v1/cdrs").pop());
+    let cdr = eventually(SOON, "the CDR", || demo.items(1, "/v1/cdrs").pop());
     assert!(cdr["billed_s"].as_u64().expect("seconds").abs_diff(talked_s) <= 1, "{talked_s} s: {cdr}");
 }
 
@@ -80,11 +80,11 @@ fn a_call_that_ends_while_all_nodes_are_frozen_is_billed_until_they_froze() {
         });
         talk.callee.hang_up(&mut talk.inc);
     });
-    let cdr = eventually(3 * SOON, "its CDR", || demo.items(1, "/v1/cdrs").pop());
+    let cdr = eventually(3 * SOON, "the CDR", || demo.items(1, "/v1/cdrs").pop());
     assert!(cdr["billed_s"].as_u64().expect("seconds").abs_diff(talked_s) <= 1, "{talked_s} s: {cdr}");
 }
 
-/// The first of these nodes has the call. All of them are dead for longer than its money lasts.
+/// The first of these nodes owns the call. All of them stay down for longer than its credit lasts.
 fn dies_with(demo: &Demo, nodes: &[u8], kill: impl FnOnce(), outage_s: u64) {
     let (mut talk, began) = (paid_call(demo, nodes[0], "0.20"), Instant::now());
     kill();

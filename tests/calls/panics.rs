@@ -1,10 +1,10 @@
-//! The actor of a call panics while people talk. Nobody hears it, in this call or in another, and the call goes on.
+//! Panics in a call's actor and in background services. Calls continue, with no audible gap.
 #![cfg(feature = "faults")]
 #![allow(
     clippy::indexing_slicing,
     clippy::panic,
     clippy::print_stdout,
-    reason = "a test may panic, and tells its figures"
+    reason = "a test may panic, and prints what it measured"
 )]
 
 use crate::support::demo::Demo;
@@ -15,12 +15,12 @@ use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
 
-/// What may lie between two packets that are 20 ms apart.
+/// The largest allowed gap between two packets that were sent 20 ms apart.
 const GAP_MAX: Duration = Duration::from_millis(40);
-/// A machine that is busy with other things says nothing about panics: so often it is waited for a talk without them, and
-/// without a longer gap.
+/// The number of attempts at a control run, without panics and without a long gap. On a busy machine a gap says nothing
+/// about panics.
 const CONTROLS_MAX: u32 = 8;
-/// Within ten seconds an actor may be restarted five times.
+/// An actor may be restarted five times within ten seconds.
 const PANICS: u32 = 2;
 const TALK: Duration = Duration::from_secs(3);
 
@@ -44,7 +44,7 @@ fn restarts(demo: &Demo) -> u32 {
     line.and_then(|line| line.rsplit(' ').next()?.parse().ok()).unwrap_or(0)
 }
 
-/// Both calls talk, and the actor of one panics meanwhile.
+/// Sends RTP in both calls while one call's actor panics.
 fn talk_over_panics(demo: &Demo, calls: &[[End; 2]], run: u32, id: &str) -> Vec<Heard> {
     std::thread::scope(|scope| {
         let sound = scope.spawn(|| talk(calls, run, TALK));
@@ -56,14 +56,14 @@ fn talk_over_panics(demo: &Demo, calls: &[[End; 2]], run: u32, id: &str) -> Vec<
     })
 }
 
-/// The largest gap of a talk in which nothing may be lost.
+/// Asserts that no packet was lost, and returns the largest gap.
 #[track_caller]
 fn longest(heard: &[Heard], when: &str) -> Duration {
     assert!(heard.iter().all(|heard| heard.lost == 0), "packets were lost {when}: {heard:?}");
     heard.iter().map(|heard| heard.longest).max().expect("a call")
 }
 
-/// Talks without a panic until one is as good as it should be; which that was.
+/// Repeats control runs until one has no long gap, and returns its number.
 fn quiet(calls: &[[End; 2]]) -> u32 {
     let mut seen = Vec::new();
     for run in 1..=CONTROLS_MAX {
@@ -77,7 +77,7 @@ fn quiet(calls: &[[End; 2]]) -> u32 {
     panic!("the machine is too busy to tell: longest gaps without a panic {seen:?}");
 }
 
-/// Straight after a talk that was good without them, panics must not be heard.
+/// Asserts that panics cause no gap, directly after a good control run.
 fn unheard(demo: &Demo, calls: &[[End; 2]], id: &str) {
     let run = quiet(calls);
     let heard = talk_over_panics(demo, calls, run + 1, id);

@@ -1,4 +1,5 @@
-//! Each way to outside is on somebody's bill, and his limits count there: callflows, rooms, forwards and transfers.
+//! Every outbound leg has a payer whose limits apply to it, whether it comes from a call flow, a conference, a forward
+//! or a transfer.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{answered, carrier, deck};
@@ -11,10 +12,11 @@ use std::time::Duration;
 const MOBILE: &str = "+4917012345678";
 
 fn await_cdr(demo: &Demo, fits: impl Fn(&Value) -> bool) -> Value {
-    eventually(SOON, "its record", || demo.items(2, "/v1/cdrs").into_iter().find(&fits))
+    eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").into_iter().find(&fits))
 }
 
-/// Each extension can pay one call a day. 600 calls outside at once, 601 after a key, and the room 800 when it opens.
+/// Each extension's daily cap pays for one call. 600 dials out at once, 601 after a DTMF digit, and conference 800 when
+/// it starts.
 fn config() -> Value {
     let out = json!({"transfer": {"to": MOBILE}});
     let menu = json!({"menu": {"prompt": "enter-pin", "timeout": "30s"}, "then": {"1": "out"}});
@@ -53,13 +55,13 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
     let mut again = ann.call("600");
     ann.expect(&mut again, 402);
 
-    // Her phone can't have a colleague set a forward, which he would pay.
+    // A redirect cannot make the caller dial a feature code and so set a forward at the caller's cost.
     let mut lured = ben.call("101");
     let rings = ann.incoming();
     ann.redirect(&rings, "<sip:*42600@acme.example>");
     ben.expect(&mut lured, 403);
 
-    // Her forward is on her bill, and `explain` says what her callers hear.
+    // The forwarding extension pays for its forward, and `explain` predicts the caller's response.
     for (to, status) in [(MOBILE, 402), ("+449098790123", 403)] {
         let reach = json!({"forward": {"always": to}}).to_string();
         assert_eq!(
@@ -73,7 +75,7 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
     }
     assert_eq!(await_cdr(&demo, |cdr| cdr["cause"] == "class_not_allowed")["from"], "101");
 
-    // Ben has money left, and she puts him through.
+    // Ben has credit left, but Ann makes the transfer and so pays.
     let mut put_through = |ben: &mut Phone, number: &str| {
         let mut out = ann.call("102");
         let mut inc = ben.rings();
@@ -89,10 +91,10 @@ fn an_extension_passes_its_cap_by_no_flow_room_forward_or_transfer() {
     assert_eq!([&refused["from"], &refused["cause"]], ["101", "spend_limit"]);
     ben.hang_up(&mut in_room);
 
-    // The next node knows whose bill it is.
+    // The payer survives a takeover.
     let mut in_menu = put_through(&mut ben, "601");
     let is_alone = |call: &Value| call["legs"].as_array().is_some_and(|legs| legs.len() == 1);
-    let call = eventually(SOON, "the transfer in the log", || {
+    let call = eventually(SOON, "the transfer is committed", || {
         Some(demo.items(2, "/v1/calls")).filter(|calls| calls.len() == 1)?.into_iter().find(is_alone)
     });
     demo.kill(1);
@@ -117,7 +119,7 @@ fn limits_refuse_nothing_that_fits_into_them() {
     let [mut ann, mut ben, mut carla] =
         ["101", "102", "103"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
 
-    // A call that a flow leads outside is one call.
+    // A call that a call flow sends to a trunk counts as one call.
     let mut out = ann.call("600");
     answered(&mut outside);
     ann.expect(&mut out, 200);
@@ -125,15 +127,15 @@ fn limits_refuse_nothing_that_fits_into_them() {
     assert!(said.to_string().contains("101 has made 1 of the calls"), "{said}");
     ann.hang_up(&mut out);
 
-    // Money for one of two numbers rings the first.
+    // With credit for only one of two numbers, the first is called.
     let mut out = ben.call("601");
     ben.expect(&mut out, 200);
-    let rings = outside.rung_within(3 * SOON).expect("one of them");
+    let rings = outside.rung_within(3 * SOON).expect("a call to one number");
     assert!(rings.invite.start.contains(MOBILE), "{}", rings.invite.start);
     outside.reply(&rings.invite, 486, "Busy Here");
     ben.ended(&out);
 
-    // The next node asks for her PIN too.
+    // The new owner still asks for the PIN after a takeover.
     let mut out = carla.call("+4930777");
     carla.expect(&mut out, 200);
     demo.kill(1);

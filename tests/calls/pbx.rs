@@ -1,4 +1,4 @@
-//! A customer's telephone system: it is told which of its numbers is called, shows any of them, and its calls go elsewhere while it is down.
+//! A customer's PBX on a SIP trunk: it gets the dialled DID, may present any of its DIDs, and has a failover number.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::SOON;
@@ -33,7 +33,7 @@ fn a_pbx_at_an_address_is_a_trunk_and_while_it_is_down_its_calls_go_elsewhere() 
     outside.hang_up(&mut out);
     office.ended(&inc);
 
-    // A PBX that does not know a number is not down.
+    // A 404 from the PBX does not trigger failover.
     let mut out = outside.call_untried("sip:+442075866662@127.0.0.1");
     let mut inc = office.rings();
     office.answer(&mut inc, 404, "Not Found");
@@ -46,7 +46,7 @@ fn a_pbx_at_an_address_is_a_trunk_and_while_it_is_down_its_calls_go_elsewhere() 
         office.expect(&mut out, status);
     }
 
-    // Without a password, and by the number that it names.
+    // The PBX needs no password, and chooses its caller ID.
     let mut out = office.call_as("442075866661", "sip:004930123456@acme.example");
     let mut inc = outside.rings();
     let from = inc.invite.get("From").unwrap_or_default().to_owned();
@@ -58,7 +58,7 @@ fn a_pbx_at_an_address_is_a_trunk_and_while_it_is_down_its_calls_go_elsewhere() 
 
     drop(office);
     let mut out = outside.call_untried("sip:+442075866661@127.0.0.1");
-    let mut inc = outside.rung_within(2 * SOON).expect("the number that takes its calls");
+    let mut inc = outside.rung_within(2 * SOON).expect("a call to the failover number");
     assert!(inc.invite.start.contains("sip:+447700900123@"), "{}", inc.invite.start);
     outside.answer(&mut inc, 200, "OK");
     outside.expect(&mut out, 200);

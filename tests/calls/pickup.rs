@@ -1,4 +1,4 @@
-//! Calls that somebody takes: one that rings at a colleague's, one that was parked, and his own at another phone.
+//! Call pickup, call parking, and moving a call to another phone of the same extension.
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
@@ -24,8 +24,8 @@ fn a_call_that_rings_at_a_colleagues_is_taken_by_a_code() {
     for code in [format!("**{}", b.number), "*8".to_owned()] {
         let mut out = ann.call(&b.number);
         let ring = ben.rings();
-        // The log says at which node it rings.
-        eventually(SOON, "the call is known", || (!demo.items(3, "/v1/calls").is_empty()).then_some(()));
+        // Pickup finds the call's owner through the Raft log.
+        eventually(SOON, "the call is committed", || (!demo.items(3, "/v1/calls").is_empty()).then_some(()));
         let mut takes = carla.call(&code);
         carla.expect(&mut takes, 200);
         ann.expect(&mut out, 200);
@@ -60,7 +60,7 @@ fn a_parked_caller_is_fetched_from_another_phone() {
             call["state"] == "answered" && call["legs"].as_array().is_some_and(|legs| legs.len() == 1)
         })
     };
-    eventually(SOON, "the caller waits", || parked(3).then_some(()));
+    eventually(SOON, "the call is parked", || parked(3).then_some(()));
     let mut fetches = carla.call("*51");
     carla.expect(&mut fetches, 200);
     carla.hang_up(&mut fetches);
@@ -79,7 +79,7 @@ fn a_call_goes_on_at_another_phone_of_the_same_person() {
     let Talk { caller: mut ann, out, callee: mut desk, inc, answer } = Talk::between(ann, desk);
     let mut mobile = Phone::registered(&demo, &b, 3);
     let talks = || demo.items(3, "/v1/calls").iter().any(|call| call["state"] == "answered");
-    eventually(SOON, "all know that they talk", || talks().then_some(()));
+    eventually(SOON, "the answer is replicated", || talks().then_some(()));
 
     let [of_ann, of_desk] = [(&ann, &answer), (&desk, &inc.invite)]
         .map(|(phone, said)| End::new(phone.audio(), Call::audio_of(said)));
@@ -96,7 +96,7 @@ fn a_call_goes_on_at_another_phone_of_the_same_person() {
     assert!(!silence.is_zero() && silence < timing::limit(Duration::from_millis(1_500)), "{silence:?}");
     desk.ended(&inc);
 
-    // Whoever called may do the same.
+    // The caller can move the call too.
     let mut other = Phone::registered(&demo, &a, 2);
     let mut there = other.call("*40");
     other.expect(&mut there, 200);

@@ -1,4 +1,4 @@
-//! Desk phones that get their settings from the switch.
+//! Provisioning of desk phones.
 
 use crate::support::SOON;
 use crate::support::demo::{Account, Demo};
@@ -14,12 +14,12 @@ fn ask(demo: &Demo, method: &str, path: &str, body: &Value) -> Value {
     serde_json::from_str(&text).unwrap_or_default()
 }
 
-/// The password in the file that the phone fetches.
+/// Fetches the phone's configuration file and returns the SIP password in it.
 fn fetched(demo: &Demo, node: u8, url: &str) -> String {
     let (code, text) = demo.get(node, &format!("{url}{MAC}.cfg")).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let password = text.lines().find_map(|line| line.strip_prefix("account.1.password = "));
-    password.expect("it has one").to_owned()
+    password.expect("a password in the file").to_owned()
 }
 
 #[test]
@@ -45,15 +45,15 @@ fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_
     let is_told = |m: &tandem_phones::message::Message| {
         m.method() == Some("NOTIFY") && m.get("Event").is_some_and(|event| event.starts_with("check-sync"))
     };
-    assert!(phone.next(SOON, is_told).is_some(), "it is told to fetch its settings");
-    assert!(other.next(Duration::from_secs(1), is_told).is_none(), "others are not");
-    assert_eq!(phone.register().status(), Some(200), "by the former password");
+    assert!(phone.next(SOON, is_told).is_some(), "the phone gets check-sync");
+    assert!(other.next(Duration::from_secs(1), is_told).is_none(), "other phones get no check-sync");
+    assert_eq!(phone.register().status(), Some(200), "the old password still works");
     let now = fetched(&demo, 2, &format!("/provision/{one}/"));
     assert_ne!(now, phone.account.password);
     phone.account.password = now;
-    assert_eq!(phone.register().status(), Some(200), "by the new one");
+    assert_eq!(phone.register().status(), Some(200), "the new password works");
 
-    // A dealer's list brings more of them, and takes nothing away.
+    // A CSV import adds devices, and does not clear existing fields.
     let list = demo.dir.join("phones.csv");
     std::fs::write(&list, format!("MAC address;Ext\n{MAC};\n00:15:65:aa:bb:cd;{}\n", ann.number))
         .expect("a file");

@@ -1,4 +1,4 @@
-//! Callers wait in a queue until an agent has time for them, in the order in which they came, whichever nodes they and the agents are at.
+//! Call queues: callers reach agents in arrival order, whichever nodes they and the agents use.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -8,7 +8,7 @@ use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
-/// A cluster in which 700 leads to a queue that the last two of these serve.
+/// A cluster in which 700 is a queue. The last two accounts are its agents.
 fn served(settings: &Value) -> (Demo, [Account; 4]) {
     let demo = Demo::start();
     let accounts = [(); 4].map(|()| demo.account());
@@ -24,7 +24,7 @@ fn served(settings: &Value) -> (Demo, [Account; 4]) {
     (demo, accounts)
 }
 
-/// What the wallboard shows, as this node knows it: who waits, and what each agent does.
+/// This node's wallboard: the waiting callers, and each agent's state.
 fn wallboard(demo: &Demo, node: u8) -> (Vec<String>, Vec<String>) {
     let (status, body) =
         demo.get(node, "/v1/tenants/acme/queues/support?consistent=true").expect("the node answers");
@@ -41,7 +41,7 @@ fn await_wallboard(demo: &Demo, node: u8, waiting: &[&Account], agents: [&str; 2
     let waiting: Vec<String> = waiting.iter().map(|account| account.number.clone()).collect();
     let mut last = None;
     let found = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-        eventually(SOON, "the wallboard shows it", || {
+        eventually(SOON, "the expected wallboard", || {
             let shown = wallboard(demo, node);
             let fits = shown.0 == waiting && shown.1 == agents;
             last = Some(shown);
@@ -103,7 +103,7 @@ fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order(
         ["offered", "answered", "abandoned", "service_level_percent"].map(|name| figures[name].as_u64());
     assert_eq!(counted, [Some(2), Some(2), Some(0), Some(100)], "{figures}");
     await_wallboard(&demo, 2, &[], ["idle", "idle"]);
-    // By a code at his own phone an agent pauses, and goes on.
+    // An agent pauses and unpauses with a feature code.
     for state in ["paused", "idle"] {
         let mut says = carla.call("*45");
         carla.expect(&mut says, 200);
@@ -130,7 +130,7 @@ fn a_caller_keeps_his_place_when_his_node_dies_and_nobody_else_gets_his_agent() 
     bob.expect(&mut second, 200);
     await_wallboard(&demo, 2, &[a, b], ["paused", "paused"]);
 
-    // The agent does not answer: he is left alone for a while, and the caller waits on.
+    // An agent who does not answer is paused, and the caller keeps waiting.
     attend(&demo, c, "idle");
     let ring = carla.rings();
     carla.cancelled(&ring);
@@ -144,10 +144,10 @@ fn a_caller_keeps_his_place_when_his_node_dies_and_nobody_else_gets_his_agent() 
     let with_ann = takes(&mut dave);
     assert!(
         with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)),
-        "he is still the first"
+        "the first caller is still first"
     );
-    assert!(carla.rung_within(Duration::from_millis(500)).is_none(), "nobody else is asked");
-    // Who was rung by the new owner hears from it, too.
+    assert!(carla.rung_within(Duration::from_millis(500)).is_none(), "no other agent is called");
+    // The new owner also sends the BYE to the agent that it called.
     ann.hang_up(&mut first);
     dave.ended(&with_ann);
     bob.hang_up(&mut second);
@@ -170,9 +170,9 @@ fn who_finds_no_place_hears_busy_and_nobody_has_answered_him() {
     assert!(cdr["status"] != "answered" && cdr["billed_s"] == 0, "{cdr}");
 }
 
-/// Presses 1 until the wallboard shows what comes of it. It is not known when a phone's first keys are heard.
+/// Presses 1 until `is_done` holds, because the first DTMF digits may be missed.
 fn presses_1(phone: &Baresip, is_so: impl Fn() -> bool) {
-    eventually(Duration::from_secs(40), "the key is heard", || {
+    eventually(Duration::from_secs(40), "the DTMF digit is received", || {
         phone.command("sndcode", "1");
         let until = Instant::now() + Duration::from_secs(2);
         while Instant::now() < until {
@@ -206,7 +206,8 @@ fn who_hangs_up_is_called_when_it_is_his_turn_and_has_his_old_place() {
     await_wallboard(&demo, 3, &[b], ["paused", "away"]);
     demo.kill(1);
 
-    // The agent has time: the next caller is his, and meanwhile the first one's phone rings, which answers by itself.
+    // The agent is free and gets the next caller. Meanwhile the callback rings the first caller, whose phone
+    // auto-answers.
     attend(&demo, c, "idle");
     let with_bob = takes(&mut carla);
     assert!(with_bob.invite.get("From").is_some_and(|from| from.contains(&b.number)));
@@ -215,7 +216,7 @@ fn who_hangs_up_is_called_when_it_is_his_turn_and_has_his_old_place() {
     bob.hang_up(&mut second);
     carla.ended(&with_bob);
     let mut with_ann = takes(&mut carla);
-    assert!(with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)), "he has his place");
+    assert!(with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the position is kept");
     carla.hang_up(&mut with_ann);
     await_wallboard(&demo, 3, &[], ["idle", "away"]);
 }

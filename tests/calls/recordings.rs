@@ -1,4 +1,4 @@
-//! Calls are recorded, each party in a channel of his own, also over the death of a node; and who listens is in the audit.
+//! Call recording: one channel for each party, continuity across a takeover, and playback in the audit log.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -11,7 +11,7 @@ use std::time::Duration;
 const LOW: f64 = 500.0;
 const HIGH: f64 = 1_300.0;
 
-/// Acme may record so much, and this extension always is.
+/// Sets acme's recording limits, and makes this extension always record.
 fn records(demo: &Demo, always: &Account, terms: &Value) {
     let tenant = json!({"tenants": [{"name": "acme", "recording": terms,
         "extensions": [{"number": always.number, "record": "always"}]}]});
@@ -19,7 +19,7 @@ fn records(demo: &Demo, always: &Account, terms: &Value) {
     assert_eq!(status, 200, "{said}");
 }
 
-/// Two who talk, and hear each other.
+/// Sets up a call with two-way audio.
 fn talk(demo: &Demo, a: &Account, b: &Account, nodes: (u8, u8)) -> (Baresip, Baresip) {
     let at = |node: u8| (demo.host(), 5060 + 10 * u16::from(node)).into();
     let ann = Baresip::start_at(at(1), "udp", a, demo.sip(nodes.0).into(), LOW);
@@ -32,12 +32,12 @@ fn talk(demo: &Demo, a: &Account, b: &Account, nodes: (u8, u8)) -> (Baresip, Bar
 }
 
 fn hears(phone: &Baresip, tone: f64) {
-    eventually(Duration::from_secs(20), "the other one is heard", || {
+    eventually(Duration::from_secs(20), "the remote tone", || {
         phone.heard().filter(|heard| heard.last_second().share(tone) > 0.8)
     });
 }
 
-/// The recordings of the last conversation, once there are so many, with the sound of each: left and right.
+/// Waits for `count` recordings, and returns each with its left and right channel.
 fn recorded(demo: &Demo, node: u8, count: usize) -> Vec<(Value, [Recording; 2])> {
     let found = eventually(Duration::from_secs(30), "the recordings", || {
         let found = demo.items(node, "/v1/tenants/acme/recordings");
@@ -68,7 +68,7 @@ fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
     eventually(SOON, "another node has the call", || {
         (demo.items(left, "/v1/calls").first()?["node"] != owner.as_str()).then_some(())
     });
-    // Sound from where it was not said to come from is let in after three seconds.
+    // RTP from an address that is not in the SDP is accepted after three seconds.
     std::thread::sleep(Duration::from_secs(7));
     hears(&ann, HIGH);
     hears(&bob, LOW);
@@ -76,7 +76,7 @@ fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
     let parts = recorded(&demo, left, 2);
     for (part, [left, right]) in &parts {
         assert!(left.seconds_of(LOW) >= 2 && right.seconds_of(HIGH) >= 2, "{part}");
-        assert!(left.share(HIGH) < 0.05 && right.share(LOW) < 0.05, "{part}: each has his own channel");
+        assert!(left.share(HIGH) < 0.05 && right.share(LOW) < 0.05, "{part}: one channel per party");
         assert_eq!(
             (&part["interaction"], &part["legs"][0]["number"]),
             (&parts[0].0["interaction"], &json!(a.number))
@@ -97,7 +97,7 @@ fn who_presses_the_code_has_his_call_recorded_and_pauses_that() {
     let (ann, _bob) = talk(&demo, &a, &b, (1, 3));
     let press = |prompt: &str| {
         let sought = tone::prompt(prompt);
-        eventually(Duration::from_secs(25), "it is said that it is so", || {
+        eventually(Duration::from_secs(25), "the confirmation prompt", || {
             "*1".chars().for_each(|key| ann.command("sndcode", &key.to_string()));
             std::thread::sleep(Duration::from_millis(2_500));
             ann.heard().filter(|heard| heard.holds(&sought) > 0.9)

@@ -1,4 +1,4 @@
-//! Calls that the switch makes itself: for a program, to wake somebody, and to bring people together.
+//! Calls that Tandem originates (click-to-call, wake-up calls, paging), and hot desking, calendars and dialling PINs.
 
 use crate::support::baresip::Baresip;
 use crate::support::calendars::Radicale;
@@ -15,7 +15,7 @@ fn appoint(demo: &Demo, node: u8, id: &str, body: &Value) {
 }
 
 fn none_is_left(demo: &Demo, node: u8) {
-    eventually(Duration::from_secs(10), "it is kept", || {
+    eventually(Duration::from_secs(10), "no scheduled call is left", || {
         demo.items(node, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }
@@ -32,9 +32,9 @@ fn a_program_has_somebody_called_and_put_through() {
     let mut called = ann.rings();
     ann.answer(&mut called, 200, "OK");
     let mut inc = ben.rings();
-    assert!(inc.invite.get("From").is_some_and(|from| from.contains(&a.number)), "it is she who calls him");
+    assert!(inc.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the caller ID is Ann's");
     ben.answer(&mut inc, 200, "OK");
-    eventually(Duration::from_secs(10), "both talk", || {
+    eventually(Duration::from_secs(10), "both legs are connected", || {
         let calls = demo.items(3, "/v1/calls");
         calls.iter().any(|call| call["legs"].as_array().is_some_and(|legs| legs.len() == 2)).then_some(())
     });
@@ -43,7 +43,7 @@ fn a_program_has_somebody_called_and_put_through() {
     none_is_left(&demo, 2);
     assert_eq!(demo.cdr(&a, &b.number)["status"], "answered");
 
-    // Who does not answer is not called for others again.
+    // A click-to-call that the first party rejects is not retried.
     appoint(&demo, 1, "crm-2", &json!({"calls": a.number, "to": {"number": b.number}}));
     let mut called = ann.rings();
     ann.answer(&mut called, 486, "Busy Here");
@@ -62,7 +62,7 @@ fn a_call_that_rings_is_one_call_outlives_its_node_and_can_be_taken_back() {
     appoint(&demo, 3, "crm-1", &to_ben);
     let called = ann.rings();
     appoint(&demo, 3, "crm-1", &to_ben);
-    assert!(ann.rung_within(Duration::from_secs(2)).is_none(), "it was said twice, and is one call");
+    assert!(ann.rung_within(Duration::from_secs(2)).is_none(), "a repeated PUT makes no second call");
     let (status, _) = demo.ask(3, "DELETE", "/v1/tenants/acme/appointments/crm-1", "").expect("an answer");
     assert_eq!(status, 204);
     ann.cancelled(&called);
@@ -94,17 +94,17 @@ fn somebody_is_woken_though_the_node_dies_that_was_to_do_it() {
     let local = (demo.host(), 5080).into();
     let ann = Baresip::start_at(local, "udp", &a, demo.sip(3).into(), 500.0);
     demo.await_registrations(1, &a, 1);
-    // She wants her sleep, and to get up.
+    // A wake-up call ignores do not disturb.
     let own =
         json!({"tenants": [{"name": "acme", "extensions": [{"number": a.number, "do_not_disturb": true}]}]});
     assert_eq!(demo.ask(1, "POST", "/v1/config", &own.to_string()).expect("the node answers").0, 200);
-    // The first of three nodes without calls is told.
+    // When no node has calls, the first node is chosen to originate.
     appoint(&demo, 1, "early", &json!({"calls": a.number}));
     demo.kill(1);
-    eventually(Duration::from_secs(40), "she hears that it is time", || {
+    eventually(Duration::from_secs(40), "the wake-up prompt", || {
         ann.heard().filter(|heard| heard.holds(&tone::prompt("wake-up")) > 0.9)
     });
-    eventually(Duration::from_secs(20), "it is kept", || {
+    eventually(Duration::from_secs(20), "no scheduled call is left", || {
         demo.items(2, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }
@@ -129,7 +129,7 @@ fn a_page_is_heard_by_phones_that_answer_by_themselves_until_who_speaks_hangs_up
         phone.answer(&mut ring, 200, "OK");
         ring
     });
-    eventually(Duration::from_secs(10), "both listen, and nobody hears them", || {
+    eventually(Duration::from_secs(10), "both listeners are present and muted", || {
         let shown = demo.get(2, "/v1/tenants/acme/rooms/hall").expect("the node answers").1;
         let shown: Value = serde_json::from_str(&shown).expect("JSON");
         let muted: Vec<bool> =
@@ -141,9 +141,9 @@ fn a_page_is_heard_by_phones_that_answer_by_themselves_until_who_speaks_hangs_up
     carla.ended(&listeners[1]);
 }
 
-/// Presses these until something comes of it. It is not known when a phone's first keys are heard.
+/// Sends these digits until `is_done` holds, because the first DTMF digits may be missed.
 fn presses(phone: &Baresip, keys: &str, is_so: impl Fn() -> bool) {
-    eventually(Duration::from_secs(40), "the keys are heard", || {
+    eventually(Duration::from_secs(40), "the DTMF digits are received", || {
         keys.chars().for_each(|key| phone.command("sndcode", &key.to_string()));
         std::thread::sleep(Duration::from_secs(2));
         is_so().then_some(())
@@ -175,17 +175,17 @@ fn somebody_sits_down_at_another_phone_and_is_reached_there() {
     dial(&format!("*0{}", a.number));
     presses(&at, "4711", || guest() == json!(a.number));
     demo.await_no_calls(desk);
-    // Her phone answers by itself.
+    // The desk phone auto-answers.
     let mut out = carla.call(&a.number);
     carla.expect(&mut out, 200);
     carla.hang_up(&mut out);
     demo.await_no_calls(c);
     dial(&c.number);
     let mut inc = carla.rings();
-    assert!(inc.invite.get("From").is_some_and(|from| from.contains(&a.number)), "it is she who calls");
+    assert!(inc.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the guest's caller ID");
     carla.answer(&mut inc, 486, "Busy Here");
-    // A phone whose last call is just ending may not hear that it is to dial.
-    eventually(Duration::from_secs(30), "she has left", || {
+    // baresip may ignore a dial command while its last call is ending.
+    eventually(Duration::from_secs(30), "the guest is logged out", || {
         dial("*0");
         std::thread::sleep(Duration::from_secs(2));
         guest().is_null().then_some(())
@@ -208,7 +208,7 @@ fn who_is_in_a_meeting_by_his_calendar_is_not_rung_but_for_those_whom_he_names()
         "tenants": [{"name": "acme", "extensions": [{"number": a.number, "calendar": calendar}]}]});
     let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
     assert_eq!(status, 200, "{said}");
-    eventually(Duration::from_secs(30), "she is busy", || {
+    eventually(Duration::from_secs(30), "the calendar marks the user busy", || {
         let path = format!("/v1/tenants/acme/extensions/{}", a.number);
         let shown: Value = serde_json::from_str(&demo.get(2, &path).ok()?.1).ok()?;
         shown["busy_until"].is_string().then_some(())
@@ -244,8 +244,8 @@ fn who_calls_outside_from_the_hall_types_a_pin_and_whoever_guesses_it_is_stopped
     let phone = Baresip::start_at((demo.host(), 5080).into(), "udp", &hall, demo.sip(1).into(), 500.0);
     demo.await_registrations(1, &hall, 1);
     phone.command("dial", &format!("sip:+4930123456@{}", hall.domain));
-    assert!(outside.rung_within(Duration::from_secs(4)).is_none(), "he has typed nothing");
-    let mut inc = eventually(Duration::from_secs(40), "the PIN is heard", || {
+    assert!(outside.rung_within(Duration::from_secs(4)).is_none(), "no call before the PIN");
+    let mut inc = eventually(Duration::from_secs(40), "the PIN is accepted", || {
         "4711".chars().for_each(|key| phone.command("sndcode", &key.to_string()));
         outside.rung_within(Duration::from_secs(3))
     });

@@ -1,4 +1,4 @@
-//! SIPp as the phones, UDP and TCP, straight to the switch and over a wire that loses and doubles datagrams.
+//! SIPp as the phones, over UDP and TCP, both directly and over a link that drops and duplicates datagrams.
 
 use crate::support::demo::{Account, Demo};
 use crate::support::lossy_link::{Faults, Wire};
@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
-/// One SIPp, and where it takes the switch to be.
+/// One SIPp phone, and the address at which it reaches Tandem.
 struct Place {
     account: Account,
     local: SocketAddrV4,
@@ -27,14 +27,14 @@ impl Place {
         Place { tcp: true, ..Place::new(node) }
     }
 
-    /// A place behind a wire with faults.
+    /// A phone behind a faulty link.
     fn behind(node: u8, faults: Faults) -> Place {
         let place = Place::new(node);
         let wire = Wire::lay(DEMO.host(), place.local, place.remote, faults);
         Place { remote: wire.front, wire: Some(wire), ..place }
     }
 
-    /// A place whose phone is registered by SIPp.
+    /// A phone that SIPp has registered.
     fn registered(node: u8) -> Place {
         Place::new(node).with_phone()
     }
@@ -160,7 +160,7 @@ fn lost_and_doubled_datagrams_do_not_hurt_registrations_and_calls() {
     let phone = callee.phone("phone_answers", "");
     caller.calls("call", &callee.account.number, "");
     phone.finish();
-    assert!(caller.lost() + callee.lost() >= 2, "the wire did lose something");
+    assert!(caller.lost() + callee.lost() >= 2, "the link dropped packets");
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
     assert_eq!(cdr["status"], "answered", "{cdr}");
 }

@@ -1,4 +1,4 @@
-//! A supervisor hears the call of an agent, whispers to him, talks to both, and takes his place.
+//! A supervisor monitors an agent's call, whispers, barges in, and takes the call over.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -11,7 +11,7 @@ const AGENT: f64 = 500.0;
 const CUSTOMER: f64 = 900.0;
 const SUPERVISOR: f64 = 1_300.0;
 
-/// In his last second somebody hears these tones, and not those.
+/// Whether the phone's last second of audio has all tones in `heard`, and none in `not`.
 fn hears(phone: &Baresip, heard: &[f64], not: &[f64]) -> bool {
     let Some(last) = phone.heard().map(|heard| heard.last_second()) else { return false };
     heard.iter().all(|tone| last.share(*tone) > 0.2) && not.iter().all(|tone| last.share(*tone) < 0.05)
@@ -38,11 +38,11 @@ fn a_supervisor_listens_whispers_joins_and_takes_over() {
     let await_all = |what: &str, fits: &dyn Fn() -> bool| {
         eventually(Duration::from_secs(30), what, || fits().then_some(()));
     };
-    await_all("two talk", &|| hears(&agent, &[CUSTOMER], &[]) && hears(&customer, &[AGENT], &[]));
+    await_all("two-way audio", &|| hears(&agent, &[CUSTOMER], &[]) && hears(&customer, &[AGENT], &[]));
 
-    // Nobody else may: the agent himself hears that there is no such call.
+    // Only a supervisor may monitor; the agent would hear that there is no such call.
     supervisor.command("dial", &format!("sip:*3{}@{}", a.number, a.domain));
-    await_all("he listens, and nobody hears him", &|| {
+    await_all("monitor: neither party hears the supervisor", &|| {
         hears(&supervisor, &[AGENT, CUSTOMER], &[])
             && hears(&agent, &[CUSTOMER], &[SUPERVISOR])
             && hears(&customer, &[AGENT], &[SUPERVISOR])
@@ -54,10 +54,10 @@ fn a_supervisor_listens_whispers_joins_and_takes_over() {
             fits().then_some(())
         });
     };
-    press("2", "the agent alone hears him", &|| {
+    press("2", "whisper: only the agent hears the supervisor", &|| {
         hears(&agent, &[CUSTOMER, SUPERVISOR], &[AGENT]) && hears(&customer, &[AGENT], &[SUPERVISOR])
     });
-    press("3", "both hear him", &|| {
+    press("3", "barge: both parties hear the supervisor", &|| {
         hears(&agent, &[CUSTOMER, SUPERVISOR], &[AGENT])
             && hears(&customer, &[AGENT, SUPERVISOR], &[CUSTOMER])
     });
@@ -67,14 +67,14 @@ fn a_supervisor_listens_whispers_joins_and_takes_over() {
     }
 
     supervisor.command("sndcode", "4");
-    await_all("he talks to the customer in the agent's place", &|| {
+    await_all("the supervisor replaces the agent", &|| {
         hears(&supervisor, &[CUSTOMER], &[AGENT]) && hears(&customer, &[SUPERVISOR], &[AGENT])
     });
     supervisor.command("hold", "");
-    // He can hold the call, and go on: baresip records no more from then on.
+    // The supervisor can hold and resume the call. baresip stops recording at the first hold.
     for (command, is_held) in [("hold", true), ("resume", false)] {
         supervisor.command(command, "");
-        await_all("the customer waits, or not", &|| {
+        await_all("the hold state changes", &|| {
             let held = |call: &Value| {
                 call["legs"].as_array().is_some_and(|legs| legs.iter().any(|leg| leg["held"] == true))
             };

@@ -1,4 +1,4 @@
-//! Two tenants with the same extension numbers on the same nodes: they never meet, in calls or in what is shown.
+//! Tenant isolation: two tenants with the same extension numbers share nodes, but no calls, credentials or listings.
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Call, Phone};
@@ -43,7 +43,7 @@ fn a_phone_can_not_call_into_another_tenants_domain_as_its_own() {
     assert!(!globex.hears("INVITE", Duration::from_millis(500)), "the other tenant's phone rang");
 }
 
-/// Gives each of the two a number that is known outside.
+/// Gives each of the two accounts a DID.
 fn give_numbers(demo: &Demo, ours: &Account, theirs: &Account) {
     let numbers = [(ours, OURS), (theirs, THEIRS)].map(|(account, number)| {
         let to = serde_json::json!({"extension": account.number});
@@ -66,22 +66,23 @@ fn a_phone_of_another_tenant_rings_once_when_the_node_of_both_calls_dies() {
     demo.await_registrations(1, &theirs, 1);
     let mut out = acme.call(THEIRS);
     let before = globex.rings();
-    eventually(SOON, "both calls are known", || (demo.items(3, "/v1/calls").len() == 2).then_some(()));
+    eventually(SOON, "both calls are committed", || (demo.items(3, "/v1/calls").len() == 2).then_some(()));
     demo.kill(1);
     acme.turn_to(demo.sip(2));
     let mut inc = globex.rings();
     globex.refuse_cancelled(&before);
     globex.answer(&mut inc, 200, "OK");
     acme.expect(&mut out, 200);
-    assert!(!globex.hears("INVITE", Duration::from_secs(2)), "it rings again");
+    assert!(!globex.hears("INVITE", Duration::from_secs(2)), "the phone rang a second time");
     acme.hang_up(&mut out);
     globex.ended(&inc);
 }
 
-/// What one offers reaches the other. As long as the two calls tell each other something, that is answered 491, and he tries again.
+/// Sends a re-INVITE and returns it as the other phone receives it. Retries after 491, which occurs while the two
+/// on-net calls are still negotiating with each other.
 fn passes_on(one: &mut Phone, call: &mut Call, other: &mut Phone, to: &Call, direction: &str) -> Message {
     let answering = if direction == "sendonly" { "recvonly" } else { "sendrecv" };
-    eventually(SOON, "the other one hears of it", || {
+    eventually(SOON, "the re-INVITE is passed on", || {
         let sdp = one.sdp(direction);
         one.propose(call, &sdp);
         let Some(invite) = other.next(Duration::from_secs(1), |m| m.method() == Some("INVITE")) else {
@@ -147,7 +148,7 @@ fn an_outside_number_of_another_tenant_rings_there_and_each_has_a_record() {
     let cdr = DEMO.cdr(&ours, THEIRS);
     assert_eq!((&cdr["direction"], &cdr["status"]), (&"outbound".into(), &"answered".into()), "{cdr}");
     let is_theirs = |cdr: &Value| cdr["tenant"] == "globex" && cdr["from"] == OURS;
-    let cdrs = eventually(SOON, "their record", || DEMO.items(1, "/v1/cdrs").into_iter().find(is_theirs));
+    let cdrs = eventually(SOON, "the other tenant's CDR", || DEMO.items(1, "/v1/cdrs").into_iter().find(is_theirs));
     assert_eq!(
         (&cdrs["direction"], &cdrs["to"]),
         (&"inbound".into(), &theirs.number.clone().into()),

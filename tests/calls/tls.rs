@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// The name in the certificate that a node shows.
+/// The subject and alternative names of the certificate that a node presents.
 fn shown(at: SocketAddrV4) -> Option<String> {
     let script = "openssl s_client -connect \"$0\" </dev/null 2>/dev/null | openssl x509 -noout -subject -ext subjectAltName";
     let said = Command::new("sh").args(["-c", script, &at.to_string()]).output().ok()?;
@@ -17,7 +17,7 @@ fn shown(at: SocketAddrV4) -> Option<String> {
     (!said.is_empty()).then_some(said)
 }
 
-/// A certificate of its own for this name and address, which takes effect when the node starts, or looks again.
+/// Writes a self-signed certificate for this name and address. A node loads it at start or at its next check.
 pub(crate) fn certificate(dir: &Path, name: &str, at: SocketAddrV4) {
     let subject = format!("/CN={name}");
     let names = format!("subjectAltName=DNS:{name},IP:{}", at.ip());
@@ -41,20 +41,20 @@ pub(crate) fn certificate(dir: &Path, name: &str, at: SocketAddrV4) {
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
 }
 
-/// The demo, whose first node has the certificate that lies beside its config.
+/// Configures the first node to use the certificate next to its config file.
 pub(crate) fn with_its_certificate(demo: Demo) -> Demo {
     let tls = "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n";
     demo.reconfigured(|node, config| if node == 1 { config + tls } else { config })
 }
 
-/// A carrier that speaks SIP over TLS and encrypts sound, at a host that proves its address by a certificate which the nodes trust.
+/// The carrier uses TLS and SRTP, and presents a certificate for its IP address that the nodes trust.
 #[test]
 fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node() {
     let (net, number) = (subnet(), "+442071234567");
     let dir = scratch(&format!("carrier-{net}"));
     let at = SocketAddrV4::new([127, 0, net, 91].into(), 5060);
     certificate(&dir, "carrier.example", at);
-    let read = |name: &str| std::fs::read_to_string(dir.join(name)).expect("what openssl wrote");
+    let read = |name: &str| std::fs::read_to_string(dir.join(name)).expect("openssl's output file");
     let whole = dir.join("whole.pem");
     std::fs::write(&whole, read("cert.pem") + &read("key.pem")).expect("a file");
     let trusted = format!("SSL_CERT_FILE={}", dir.join("cert.pem").display());
@@ -71,10 +71,10 @@ fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node()
     caller.command("dial", &format!("sip:{number}@{}", ann.domain));
     let both_hear = |seconds: f64| {
         for (phone, others) in [(&caller, high), (&carrier, low)] {
-            let heard = eventually(Duration::from_secs(20), "sound", || {
+            let heard = eventually(Duration::from_secs(20), "audio", || {
                 phone.heard().filter(|heard| heard.seconds_of_sound() > seconds)
             });
-            assert!(heard.share(others) > 0.8, "the other's tone: {}\n{}", heard.share(others), phone.log());
+            assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
         }
     };
     both_hear(3.0);
@@ -95,7 +95,7 @@ fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node()
 fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile() {
     let mut demo = Demo::start();
     let secure = |demo: &Demo, node| SocketAddrV4::new(*demo.sip(node).ip(), 5061);
-    let own = shown(secure(&demo, 1)).expect("a certificate of the cluster's own");
+    let own = shown(secure(&demo, 1)).expect("the cluster's default certificate");
     assert!(own.contains("tandem.internal"), "{own}");
 
     let folder = demo.dir.join("n1");
@@ -118,14 +118,14 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
 
     assert!(shown(secure(&demo, 1)).is_some_and(|shown| shown.contains("sip.first.example")));
     certificate(&folder, "sip.second.example", demo.sip(1));
-    eventually(Duration::from_secs(20), "new connections are shown the new certificate", || {
+    eventually(Duration::from_secs(20), "new connections get the new certificate", || {
         shown(secure(&demo, 1))?.contains("sip.second.example").then_some(())
     });
     for (phone, others) in [(&caller, high), (&callee, low)] {
-        let heard = eventually(Duration::from_secs(20), "three seconds of sound", || {
+        let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
             phone.heard().filter(|heard| heard.seconds_of_sound() > 3.0)
         });
-        assert!(heard.share(others) > 0.8, "the other's tone: {}\n{}", heard.share(others), phone.log());
+        assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
     }
     caller.hang_up();
     demo.await_no_calls(&a);

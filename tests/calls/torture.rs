@@ -1,4 +1,5 @@
-//! The messages of `tests/data/sip`, made after RFC 4475 and RFC 5118: what a node says to each, in one datagram, and over TCP octet by octet.
+//! The torture messages in `tests/data/sip`, modelled on RFC 4475 and RFC 5118. Each is sent in one datagram, and over
+//! TCP one octet at a time.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::SOON;
@@ -9,10 +10,10 @@ use std::net::{SocketAddrV4, TcpStream, UdpSocket};
 use std::path::Path;
 use std::time::Duration;
 
-/// Nothing is said: nobody can be told, or it is a response of nobody's.
+/// No response is expected: the message cannot be answered, or is itself a stray response.
 const SILENCE: u16 = 0;
 
-/// What each is answered; those whose headers say where to and of which request, but for those over TCP that have no end.
+/// The expected status for each message. A request is answered if its headers identify the sender and the transaction.
 const OUTCOMES: &[(u16, &[&str])] = &[
     (200, &["branch_is_only_the_cookie", "no_space_after_display_name", "semicolon_in_user"]),
     (200, &["trailing_space_in_start_line", "unusual_transports"]),
@@ -41,10 +42,10 @@ const OUTCOMES: &[(u16, &[&str])] = &[
     (SILENCE, &["fold_before_any_header", "header_without_colon", "header_without_name"]),
     (SILENCE, &["headers_without_end", "line_too_long", "space_in_header_name", "too_many_headers"]),
 ];
-/// A datagram has an end of its own, a stream only what its messages say.
+/// These messages are answered only over UDP. A datagram delimits a message, but a stream relies on Content-Length.
 const OF_DATAGRAMS: [(u16, &str); 2] = [(401, "invite_of_rfc_2543"), (400, "content_length_too_long")];
 
-/// How long an answer that must not come is waited for.
+/// The time to wait for a response that must not arrive.
 const WAIT: Duration = Duration::from_millis(700);
 
 #[test]
@@ -72,7 +73,7 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
                 (name.clone(), ask)
             })
             .collect();
-        let answers = asks.into_iter().map(|(name, ask)| (name, ask.join().expect("asked")));
+        let answers = asks.into_iter().map(|(name, ask)| (name, ask.join().expect("the sender thread")));
         let (mut udp, mut tcp) = (BTreeMap::new(), BTreeMap::new());
         for (name, answer) in answers {
             udp.insert(name.clone(), answer.0);
@@ -98,7 +99,7 @@ fn files(kind: &str) -> Vec<(String, Vec<u8>)> {
     paths.map(|path| (name(&path), std::fs::read(&path).expect("read"))).collect()
 }
 
-/// From the port to which answers go whatever the message's Via says of its sender.
+/// Sends from port 5060, which receives the response whatever host the Via names.
 fn in_a_datagram(message: &[u8], from: SocketAddrV4, to: SocketAddrV4, wait: Duration) -> u16 {
     let socket = UdpSocket::bind(from).expect("a free port");
     socket.set_read_timeout(Some(wait)).expect("a socket");
@@ -111,7 +112,7 @@ fn octet_by_octet(message: &[u8], to: SocketAddrV4, wait: Duration) -> u16 {
     let mut connection = TcpStream::connect(to).expect("the node listens");
     connection.set_nodelay(true).expect("a socket");
     for octet in message {
-        // It may have closed the connection after too much.
+        // The node may close the connection when a message is too long.
         if connection.write_all(&[*octet]).is_err() {
             break;
         }

@@ -1,4 +1,4 @@
-//! The Transfer button: who talks puts the other one through, at once or after he has asked. And phones that send their calls elsewhere.
+//! Blind and attended transfers (REFER, DTMF), and redirects by phones (3xx).
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -11,7 +11,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 use tandem_phones::message::tag_of;
 
-/// Who called whom, and how it ended.
+/// The caller, callee and status of each CDR, sorted.
 fn told(demo: &Demo, count: usize) -> Vec<String> {
     let told = |cdr: &serde_json::Value| format!("{} {} {}", cdr["from"], cdr["to"], cdr["status"]);
     let mut told: Vec<String> = eventually(SOON, "the CDRs", || {
@@ -42,7 +42,7 @@ fn a_callee_puts_the_caller_through_by_his_phones_button() {
     assert!(ring.invite.get("From").is_some_and(|from| from.contains(&format!("sip:{}@", a.number))));
     carla.answer(&mut ring, 200, "OK");
     ben.is_notified("SIP/2.0 200 ");
-    // As phones do: both BYEs cross, and that is no matter to the others.
+    // The two BYEs cross, as they do with real phones. The other parties are not affected.
     assert_eq!(ben.bye(&mut inc).status(), Some(200));
     let bye = ben.request("BYE");
     ben.reply(&bye, 200, "OK");
@@ -53,7 +53,8 @@ fn a_callee_puts_the_caller_through_by_his_phones_button() {
     assert_eq!(told(&demo, 2), [line(&b), line(&c)]);
 }
 
-/// Ann calls Ben, who asks Carla and puts Ann through to her: Ann's call, and the one in which Carla was asked, each with where its sound goes.
+/// Ann calls Ben, who consults Carla and transfers Ann to her. Returns Ann's call and Carla's consultation call, each
+/// with its RTP destination.
 fn asked_first([ann, ben, carla]: [&mut Phone; 3]) -> [(Call, SocketAddrV4); 2] {
     let mut out = ann.call(&ben.account.number);
     let mut inc = ben.incoming();
@@ -79,7 +80,7 @@ fn who_asked_first_puts_the_caller_through_to_the_one_he_asked() {
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
     let [(mut out, _), (mut asked, _)] = asked_first([&mut ann, &mut ben, &mut carla]);
     let mut instead = carla.incoming();
-    let replaces = instead.invite.get("Replaces").expect("it names the dialog that it replaces").to_owned();
+    let replaces = instead.invite.get("Replaces").expect("a Replaces header").to_owned();
     assert!(replaces.starts_with(&asked.leg.call_id) && replaces.contains(asked.leg.tag()), "{replaces}");
     carla.answer(&mut instead, 200, "OK");
     let answer = carla.bye(&mut asked);
@@ -95,7 +96,7 @@ fn who_asked_first_puts_the_caller_through_to_the_one_he_asked() {
     assert_eq!(told(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
 }
 
-/// Then the switch joins both calls, and each outlives its node on its own.
+/// Tandem then bridges the two calls, and each one fails over independently.
 #[test]
 fn a_phone_that_can_not_take_one_call_for_another_is_put_through_all_the_same() {
     let demo = Demo::start();
@@ -109,10 +110,10 @@ fn a_phone_that_can_not_take_one_call_for_another_is_put_through_all_the_same() 
         let bye = ben.request("BYE");
         ben.reply(&bye, 200, "OK");
     }
-    assert!(!carla.hears("BYE", Duration::from_millis(300)), "she goes on talking");
+    assert!(!carla.hears("BYE", Duration::from_millis(300)), "Carla's call continues");
     demo.kill(2);
     carla.is_told(&asked);
-    assert!(!ann.hears("INVITE", Duration::from_secs(1)), "her call is where it was");
+    assert!(!ann.hears("INVITE", Duration::from_secs(1)), "Ann's call does not move");
     ann.hang_up(&mut out);
     let bye = carla.request("BYE");
     carla.reply(&bye, 200, "OK");
@@ -159,7 +160,7 @@ fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_nod
     let talk = |phones: [&Phone; 2], [here, there]: [SocketAddrV4; 2]| {
         let ends = [End::new(phones[0].audio(), here), End::new(phones[1].audio(), there)];
         let heard = rtp::talk(&[ends], 0, Duration::from_secs(1));
-        // Of the first packets some come before the other end is known.
+        // The first packets may arrive before the other end is latched.
         assert!(heard[0].lost <= 5, "{heard:?}");
     };
     ben.is_notified("SIP/2.0 200 ");
@@ -167,9 +168,9 @@ fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_nod
         let bye = ben.request("BYE");
         ben.reply(&bye, 200, "OK");
     }
-    assert!(!mobile.hears("INVITE", Duration::from_millis(300)), "carriers see nothing of it");
+    assert!(!mobile.hears("INVITE", Duration::from_millis(300)), "the carrier gets no re-INVITE");
     talk([&ann, &mobile], [here, there]);
-    // Both calls are at this node.
+    // This node owns both calls.
     demo.kill(1);
     ann.turn_to(demo.sip(2));
     mobile.turn_to(demo.sip(2));
@@ -190,7 +191,7 @@ fn a_phone_without_a_transfer_button_does_it_by_keys() {
     accounts.iter().for_each(|account| demo.await_registrations(1, account, 1));
     ann.dial(b);
     let hears = |phone: &Baresip, tone: f64| {
-        eventually(Duration::from_secs(15), "sound", || {
+        eventually(Duration::from_secs(15), "audio", || {
             phone.heard().filter(|heard| heard.last_second().share(tone) > 0.8)
         });
     };

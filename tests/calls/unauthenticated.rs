@@ -1,4 +1,5 @@
-//! What strangers get: one answer, no password, and nobody else's place.
+//! Unauthenticated sources: they get one short response, cannot brute-force passwords, and cannot crowd out other
+//! clients.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Account, Demo};
@@ -10,7 +11,7 @@ use std::time::Duration;
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
-/// A phone at this host of the demo's network, of an account with this password.
+/// A phone on this host of the test's subnet, using this password for the account.
 fn phone(host: u8, account: &Account, password: &str) -> Phone {
     let account = Account { password: password.to_owned(), ..account.clone() };
     let [a, b, c, _] = DEMO.host().octets();
@@ -25,7 +26,7 @@ fn registers(phone: &mut Phone) -> Option<u16> {
 
 #[test]
 fn an_invite_without_a_proof_is_answered_once_and_briefly() {
-    // The next ones are refused before anybody asks for a proof.
+    // All but the first are rejected before any challenge.
     for (host, forwards, tag, require, status) in [
         (201, "70", "", None, 401),
         (205, "0", "", None, 483),
@@ -38,7 +39,7 @@ fn an_invite_without_a_proof_is_answered_once_and_briefly() {
         let refusal = phone.next(SOON, |m| m.status() == Some(status)).expect("an answer");
         assert!(refusal.to_bytes().len() <= 3 * invite.to_bytes().len(), "{refusal:?}");
         let again = phone.next(Duration::from_millis(2_500), |m| m.status() == Some(status));
-        assert!(again.is_none(), "nobody acknowledged {status}, and it is not said again");
+        assert!(again.is_none(), "{status} is not retransmitted without an ACK");
     }
 }
 
@@ -94,13 +95,13 @@ fn who_tries_passwords_is_slowed_then_banned_and_his_neighbour_goes_on() {
             break;
         }
     }
-    assert!(banned().is_some(), "{answered} guesses were answered");
+    assert!(banned().is_some(), "{answered} failed logins were answered");
     guesser.account.password.clone_from(&account.password);
-    assert_eq!(registers(&mut guesser), None, "now he is dropped, whatever he knows");
-    assert_eq!(registers(&mut living), Some(200), "a phone of the same office goes on");
+    assert_eq!(registers(&mut guesser), None, "a banned source is dropped despite the password");
+    assert_eq!(registers(&mut living), Some(200), "a registered phone on that host still works");
     let (code, said, _) = DEMO.cli(3, &["bans", "lift", &living_host(&DEMO)]);
     assert_eq!((code, said.contains("may ask again")), (0, true));
-    eventually(SOON, "he may ask again", || (registers(&mut guesser) == Some(200)).then_some(()));
+    eventually(SOON, "the ban is lifted", || (registers(&mut guesser) == Some(200)).then_some(()));
 }
 
 fn living_host(demo: &Demo) -> String {

@@ -1,4 +1,4 @@
-//! What passes beside the sound, and a fax in its place. Two phones show each other pictures, their node dies, and one sends a fax.
+//! Video and T.38 passthrough. Two phones exchange video, their node fails, and then they switch to fax.
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
@@ -6,7 +6,7 @@ use crate::support::talk::Talk;
 use std::net::{SocketAddrV4, UdpSocket};
 use std::time::Duration;
 
-/// A phone's socket beside that for sound.
+/// A media socket of the phone in addition to its audio socket.
 fn socket(phone: &Phone, port: u16) -> UdpSocket {
     let socket = UdpSocket::bind(SocketAddrV4::new(*phone.audio().ip(), port)).expect("a media address");
     socket.set_read_timeout(Some(Duration::from_secs(5))).expect("a timeout");
@@ -19,11 +19,11 @@ fn with_pictures(phone: &Phone) -> String {
 
 fn fax(phone: &Phone) -> String {
     let sdp = phone.sdp("sendrecv");
-    let (session, _) = sdp.split_once("m=audio").expect("a line for sound");
+    let (session, _) = sdp.split_once("m=audio").expect("an audio line");
     format!("{session}m=audio 0 RTP/AVP 8\r\nm=image 40000 udptl t38\r\na=T38FaxVersion:0\r\n")
 }
 
-/// Where the switch takes what a line of this kind carries.
+/// Tandem's address for the media line of this kind in an SDP body.
 fn told(text: &str, kind: &str) -> SocketAddrV4 {
     let word = |of: &str, nth| text.split(of).nth(1).and_then(|rest| rest.split_whitespace().nth(nth));
     let host = word("c=IN IP4", 0).and_then(|host| host.parse().ok());
@@ -32,20 +32,20 @@ fn told(text: &str, kind: &str) -> SocketAddrV4 {
     SocketAddrV4::new(host.expect("an address"), port)
 }
 
-/// Sends until the other side has it, and gives what that was.
+/// Sends a datagram, and returns what the other side receives.
 fn passes(from: &UdpSocket, to: SocketAddrV4, at: &UdpSocket, datagram: &[u8]) -> Vec<u8> {
     let mut buffer = [0; 256];
     from.send_to(datagram, to).expect("it is sent");
-    let length = at.recv(&mut buffer).expect("the other side has it");
+    let length = at.recv(&mut buffer).expect("the datagram is relayed");
     buffer.into_iter().take(length).collect()
 }
 
-/// RTP of the payload type 96.
+/// An RTP packet with payload type 96.
 fn picture(sequence: u8) -> Vec<u8> {
     [&[0x80, 96, 0, sequence, 0, 0, 0, sequence, 0, 0, 0, 9][..], b"a picture"].concat()
 }
 
-/// The other one takes what this one offers; where each sends that to.
+/// Runs an offer/answer exchange between the phones. Returns the address that each one must send to.
 fn agree(
     one: &mut Phone,
     call: &mut Call,

@@ -1,4 +1,4 @@
-//! Messages that callers leave, with real sound: baresip speaks a tone after the beep, and that is what is kept.
+//! Voicemail with real audio: baresip sends a tone after the beep, and the stored message must contain it.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -13,19 +13,19 @@ use std::time::Duration;
 
 const TONE: f64 = 500.0;
 
-/// A caller who has pressed 2 and speaks after the beep.
+/// A caller who has pressed 2 and is recording a message.
 fn speaking(demo: &Demo, caller: &Account, node: u8) -> Baresip {
     let phone = Baresip::start(caller, demo.host(), demo.sip(node), TONE);
     demo.await_registrations(node, caller, 1);
     phone.command("dial", &format!("sip:600@{}", caller.domain));
     let greeting = tone::prompt("leave-a-message");
     ivr::press(&phone, "2", |heard| heard.holds(&greeting) > 0.8);
-    // What is left of the greeting, and the beep.
+    // Wait for the rest of the greeting, and the beep.
     sleep(Duration::from_secs(3));
     phone
 }
 
-/// Waits until the phone is told this of its messages; what it was told before is told again for a while.
+/// Waits for an MWI NOTIFY with this state. Skips other NOTIFYs, because earlier states are repeated for a while.
 fn lamp_says(phone: &mut Phone, waiting: &str, count: &str) {
     let says = format!("Messages-Waiting: {waiting}\r\n");
     let told = phone.next(Duration::from_secs(20), |m| {
@@ -36,13 +36,13 @@ fn lamp_says(phone: &mut Phone, waiting: &str, count: &str) {
     phone.reply(&told, 200, "OK");
 }
 
-/// The only message, once it is there.
+/// Waits for the only message.
 fn message(demo: &Demo, node: u8) -> Value {
     let path = "/v1/tenants/acme/messages";
     eventually(Duration::from_secs(20), "the message", || demo.items(node, path).into_iter().next())
 }
 
-/// What was said, from one node.
+/// Downloads the message's audio from one node.
 fn sound(demo: &Demo, node: u8, message: &Value) -> Recording {
     let id = message["id"].as_str().expect("an id");
     let file = scratch(&format!("message-{node}-{id}")).join("message.wav");
@@ -72,7 +72,7 @@ fn a_caller_leaves_a_message_that_every_node_has() {
         assert!(said.samples.len() as u64 / 8_000 >= seconds);
     }
 
-    // It is marked by the API; then the one for whom it is hears it by phone, and deletes it.
+    // The API marks the message as heard. Then the mailbox owner plays it by phone and deletes it.
     let path = format!("/v1/tenants/acme/messages/{}", message["id"].as_str().expect("an id"));
     let (code, text) = demo.ask(2, "PUT", &path, r#"{"heard": true}"#).expect("the node answers");
     assert!(code == 200 && text.contains(r#""heard":true"#), "{text}");
@@ -85,7 +85,7 @@ fn a_caller_leaves_a_message_that_every_node_has() {
     });
     owner.command("sndcode", "3");
     lamp_says(&mut phone, "no", "0/0");
-    eventually(SOON, "it is gone", || demo.items(1, "/v1/tenants/acme/messages").is_empty().then_some(()));
+    eventually(SOON, "the message is deleted", || demo.items(1, "/v1/tenants/acme/messages").is_empty().then_some(()));
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn what_was_said_outlives_the_node_that_heard_it() {
     let caller = speaking(&demo, &a, 1);
     sleep(Duration::from_secs(5));
     demo.kill(1);
-    // The next node too lets its sound in after three seconds.
+    // The new owner also accepts the caller's RTP only after three seconds.
     sleep(Duration::from_secs(8));
     caller.hang_up();
     let message = message(&demo, 2);

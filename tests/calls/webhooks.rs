@@ -1,4 +1,5 @@
-//! A student keys his number and his PIN, the school's server is asked, and his result is read out.
+//! Webhooks in a call flow: a student enters a number and a PIN, the school's server is queried, and the result is read
+//! out.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -14,10 +15,10 @@ use std::time::Duration;
 const NUMBER: &str = "5550142";
 const PIN: &str = "90817263";
 
-/// A server that knows one student. It gives what it was asked.
+/// A server that knows one student. Returns its address and the requests that it receives.
 fn school() -> (SocketAddr, Receiver<Asked>) {
     web::serve(|asked| {
-        let question: Value = serde_json::from_str(&asked.body).expect("a question");
+        let question: Value = serde_json::from_str(&asked.body).expect("a JSON request");
         let is_known = question["values"] == json!({"number": NUMBER, "pin": PIN});
         let answer = if is_known {
             json!({"outcome": "passed", "values": {"mark": 87}})
@@ -44,11 +45,11 @@ fn serve(demo: &Demo, school: SocketAddr) {
     assert_eq!(code, 200, "{text}");
 }
 
-/// Goes through the flow from its menu on, until this is heard.
+/// Walks through the call flow from its menu until this prompt plays.
 fn ask(caller: &Baresip, prompt: &str) {
     let asked = tone::prompt("enter-number");
     ivr::press(caller, "1", |heard| heard.holds(&asked) > 0.8);
-    // `*` begins anew, should the menu's key have come twice.
+    // `*` restarts the entry, in case the menu's digit was received twice.
     for key in format!("*{NUMBER}#{PIN}").chars() {
         caller.command("sndcode", &key.to_string());
         std::thread::sleep(Duration::from_millis(150));
@@ -57,7 +58,7 @@ fn ask(caller: &Baresip, prompt: &str) {
     eventually(Duration::from_secs(20), prompt, || caller.heard().filter(|heard| heard.holds(&answer) > 0.9));
 }
 
-/// The files under this folder that have the text in them.
+/// The files under this folder that contain the text.
 fn files_with(text: &str, folder: &Path) -> Vec<String> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
@@ -83,15 +84,15 @@ fn a_student_hears_his_mark_and_his_pin_is_in_no_log() {
     demo.await_registrations(1, &a, 1);
     caller.command("dial", &format!("sip:600@{}", a.domain));
 
-    // A server inside is nobody's business, unless the provider says so.
+    // Webhooks to internal addresses are blocked unless the provider allows the network.
     ask(&caller, "not-available");
-    assert!(questions.try_recv().is_err(), "it was asked");
+    assert!(questions.try_recv().is_err(), "the internal server was contacted");
     let inner = r#"{"inner_networks": [{"network": "127.0.0.0/8"}]}"#;
     let (code, text) = demo.ask(2, "POST", "/v1/config", inner).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 
     ask(&caller, "say-80");
-    let asked = questions.recv_timeout(SOON).expect("a question");
+    let asked = questions.recv_timeout(SOON).expect("a webhook");
     let question: Value = serde_json::from_str(&asked.body).expect("JSON");
     assert_eq!((&question["from"], &question["to"]), (&json!(a.number), &json!("600")));
     assert_eq!(question["values"], json!({"number": NUMBER, "pin": PIN}));
@@ -100,6 +101,6 @@ fn a_student_hears_his_mark_and_his_pin_is_in_no_log() {
     assert_eq!(files_with(PIN, &demo.dir), Vec::<String>::new());
     assert!(
         !files_with("a flow's server does not answer", &demo.dir).is_empty(),
-        "the log is looked through"
+        "the search covers the log files"
     );
 }

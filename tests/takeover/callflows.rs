@@ -1,5 +1,4 @@
-//! A caller whom the switch itself serves keeps the place in the callflow when the node dies: in a menu, while it rings, and
-//! when two talk.
+//! A call keeps its position in a call flow across takeovers: in a menu, and while a transfer rings.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
@@ -8,7 +7,7 @@ use crate::support::standing_calls::back;
 use crate::support::talk::Ringing;
 use crate::support::{SOON, eventually, ivr};
 
-/// Waits until this node's log has the call in this state.
+/// Waits until this node lists the call in this state.
 fn await_state(demo: &Demo, node: u8, state: &str) {
     eventually(SOON, state, || (demo.items(node, "/v1/calls").first()?["state"] == state).then_some(()));
 }
@@ -35,7 +34,7 @@ fn a_caller_in_a_menu_keeps_the_place_at_the_next_node() {
     let inc = callee.rings();
     back(&demo, 1);
 
-    // Now the second node dies, while the desk rings.
+    // The second node dies while the desk phone rings.
     demo.kill(2);
     caller.turn_to(demo.sip(1));
     let told = caller.is_told(&out);
@@ -47,7 +46,7 @@ fn a_caller_in_a_menu_keeps_the_place_at_the_next_node() {
     callee.hang_up(&mut inc);
     caller.ended(&out);
     eventually(SOON, "no call is left over", || demo.items(3, "/v1/calls").is_empty().then_some(()));
-    // What rang when its node died, what was answered then, and the menu.
+    // One CDR each for the attempt that rang during the failure, the answered retry, and the menu.
     let mut told: Vec<String> = demo
         .items(3, "/v1/cdrs")
         .iter()

@@ -1,4 +1,4 @@
-//! Calls go on when their node does not.
+//! End-to-end tests of call takeover after node failures and drains.
 //!
 //! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
 

@@ -1,6 +1,6 @@
-//! Calls that talk while worse happens than the loss of one node: of two at once, of one that is back before the others are
-//! done with its calls, of the actor that follows the log. And that they still talk two minutes later.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! Answered calls under harder faults: several nodes fail at once, a node returns during the takeover, or the follower
+//! actor panics. Audio must also still flow two minutes after a takeover.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its results")]
 
 use crate::support::demo::Demo;
 use crate::support::standing_calls::{CALLS, epochs, owned, struck, struck_in, town, went_on};
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 const LONG: Duration = Duration::from_secs(30);
 
-/// Timers of the former owner, of the phones and of the media that fire long after a takeover silence nobody.
+/// No late timer of the previous owner, the phones or the media interrupts the audio after a takeover.
 #[test]
 fn takeover_no_late_silence() {
     let demo = Demo::start_with(&town());
@@ -18,13 +18,13 @@ fn takeover_no_late_silence() {
     assert_eq!(epochs(&demo, 2), [2; CALLS]);
 }
 
-/// A process that stood still goes on in the very moment in which the others take its calls.
+/// A frozen process resumes just as the other nodes take over its calls.
 #[test]
 fn node_returns_during_takeover() {
     let demo = Demo::start_with(&town());
     let report = struck(&demo, (1, 1), 1, || {
         demo.signal(1, "-STOP");
-        eventually(SOON, "n1 is lost to the others", || (owned(&demo, 2, 1)? < CALLS as u64).then_some(()));
+        eventually(SOON, "the takeover of n1's calls starts", || (owned(&demo, 2, 1)? < CALLS as u64).then_some(()));
         demo.signal(1, "-CONT");
     });
     went_on(&demo, &report, &[1, 2, 3], 1, Duration::from_millis(3_500));
@@ -32,8 +32,8 @@ fn node_returns_during_takeover() {
     assert_eq!(epochs(&demo, 1), [2; CALLS], "no call moved twice");
 }
 
-/// The power fails at both sites, so that not even a guard is left to say so, and comes back: the first node that holds a lease
-/// again goes on with all calls, and each is heard again.
+/// Both sites lose power, so no watchdog sends an exit notice. After the restart, the first node to hold a lease takes
+/// over all calls, and their audio resumes.
 #[test]
 fn every_node_dies_at_once_and_the_calls_go_on() {
     let demo = Demo::start_with(&town());
@@ -45,8 +45,8 @@ fn every_node_dies_at_once_and_the_calls_go_on() {
     assert!(epochs(&demo, 1).iter().all(|epoch| *epoch > 1));
 }
 
-/// All processes stand still until every lease has run out, and go on with the calls that they had: so each may get back what it
-/// still has.
+/// All processes freeze until every lease has expired, then resume with their calls still in memory. A node may
+/// therefore be assigned a call that it still has.
 #[test]
 fn every_node_stands_still_at_once_and_the_calls_go_on() {
     let demo = Demo::start_with(&town());
@@ -59,7 +59,7 @@ fn every_node_stands_still_at_once_and_the_calls_go_on() {
     assert_eq!(report["surprises"], serde_json::json!({}), "{report}");
 }
 
-/// Votes at `asked`, whoever it joined by.
+/// Adds a node through `via`, and waits until it is a ready voter.
 fn joined(demo: &Demo, node: u8, asked: u8) {
     demo.join_machine(node, asked);
     demo.restart(node);
@@ -69,7 +69,7 @@ fn joined(demo: &Demo, node: u8, asked: u8) {
     });
 }
 
-/// Of five nodes two die in the same moment: the one that has the calls, and the one that would have to say so.
+/// Two of five nodes die at the same moment: the calls' owner, and the leader that would declare it down.
 #[test]
 fn leader_and_owner_die_together() {
     let demo = Demo::start_with(&town());
@@ -88,7 +88,7 @@ fn leader_and_owner_die_together() {
     assert_eq!(epochs(&demo, 3), [2; CALLS]);
 }
 
-/// A node that joins while calls begin, talk and end knows all of them, and goes on with those of the node that dies next.
+/// A node that joins under load receives all calls, and takes over those of the next node that dies.
 #[test]
 fn joiner_full_state_under_load() {
     let demo = Demo::start_with(&town());
@@ -113,8 +113,7 @@ fn joiner_full_state_under_load() {
     went_on(&demo, &report, &[2, 3, 4], 1, Duration::from_millis(3_000));
 }
 
-/// The actor that follows the log panics, and compares everything anew: that ends no call that anybody talks in, rings in or
-/// just begins.
+/// The follower actor panics and reconciles. That must not end any answered, held or ringing call.
 #[test]
 #[cfg(feature = "faults")]
 fn reconciler_never_ends_a_live_call() {
@@ -136,9 +135,9 @@ fn reconciler_never_ends_a_live_call() {
     let restarts = || demo.metric(1, "tandem_actor_restarts_total{kind=\"follower\"}").unwrap_or(0.0);
     for nth in 1..=5 {
         assert_eq!(demo.fault(1, "panic follower"), "done");
-        // It breaks at the next thing that it hears, and never heard it.
+        // The follower panics at the next event, and loses that event.
         let _ = Phone::registered(&demo, &demo.account(), 2);
-        eventually(SOON, "it starts again", || (restarts() >= f64::from(nth)).then_some(()));
+        eventually(SOON, "the follower restarts", || (restarts() >= f64::from(nth)).then_some(()));
         assert_eq!(demo.items(2, "/v1/calls").len(), 3);
     }
     callee.answer(&mut inc, 200, "OK");

@@ -12,10 +12,10 @@ use crate::support::{SOON, eventually, namespace, timing};
 use std::time::Duration;
 
 const TONES: [f64; 2] = [500.0, 1_300.0];
-/// Frames of 20 ms. The previous node relays for two seconds at most.
+/// The number of 20 ms frames to record after the fault. The previous node relays for at most two seconds.
 const LISTENED: usize = 300;
 
-/// Does something to the node of a call between two phones. Returns the longest gap that either phone then plays.
+/// Applies a fault to the owner of a call between two phones. Returns the longest gap that either phone then plays.
 fn gap_after(strike: impl FnOnce(&Demo)) -> Duration {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());

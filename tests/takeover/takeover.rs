@@ -1,6 +1,6 @@
-//! Calls that talk lose their node, and go on at another one: both sides are heard again, each call ends with one right
-//! CDR, and nothing of it is left over.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and tells its figures")]
+//! Calls fail over to another node: audio resumes in both directions, each call ends with one correct CDR, and nothing
+//! is left behind.
+#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its results")]
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
@@ -15,7 +15,7 @@ fn calls_outlive_their_node() {
     let demo = Demo::start_with(&town());
     let events = demo.events(2);
 
-    // The process dies and its guard says so; both phones of each call were its own.
+    // The worker dies and its watchdog reports it. Both phones of each call used this node.
     let report = struck(&demo, (1, 1), 1, || demo.kill(1));
     went_on(&demo, &report, &[2, 3], 1, Duration::from_millis(1_000));
     assert_eq!(epochs(&demo, 2), [2; CALLS]);
@@ -32,19 +32,19 @@ fn calls_outlive_their_node() {
     );
     back(&demo, 1);
 
-    // The called phones are another node's, which goes on to carry what they say.
+    // The callees use another flow node, which keeps relaying their SIP.
     let report = struck(&demo, (1, 3), 1, || demo.kill(1));
     went_on(&demo, &report, &[2, 3], 2, Duration::from_millis(1_000));
     back(&demo, 1);
 
-    // Nothing is proved when the guard is killed, and its worker with it: the lease has to run out.
+    // The watchdog is killed with its worker, so there is no exit notice and the lease must expire.
     let report = struck(&demo, (3, 2), 3, || {
         demo.kill_guards(&[3]);
     });
     went_on(&demo, &report, &[1, 2], 3, Duration::from_millis(3_000));
     back(&demo, 3);
 
-    // A process that is stopped only falls silent; when it goes on it says nothing for what is no longer its own.
+    // A frozen process just goes silent. When it resumes, it sends nothing for calls that it has lost.
     let report = struck(&demo, (1, 2), 1, || {
         demo.signal(1, "-STOP");
         std::thread::sleep(Duration::from_secs(4));
@@ -52,21 +52,21 @@ fn calls_outlive_their_node() {
     });
     went_on(&demo, &report, &[1, 2, 3], 4, Duration::from_millis(3_500));
     assert_eq!(report["surprises"], serde_json::json!({}), "{report}");
-    let oldest = report["rtp"]["delay_ms"]["max"].as_f64().expect("a figure");
-    assert!(oldest < 2_500.0, "sound of the time before was carried after it: {oldest} ms");
-    let lost = eventually(SOON, "n1 finds that its calls are another's", || {
+    let oldest = report["rtp"]["delay_ms"]["max"].as_f64().expect("a number");
+    assert!(oldest < 2_500.0, "stale RTP was relayed after the freeze: {oldest} ms");
+    let lost = eventually(SOON, "n1 drops the calls that it lost", || {
         demo.metric(1, "tandem_calls_lost_total")
     });
     assert!(lost >= CALLS as f64, "{lost}");
 
-    // Only the node dies by which the called phones are reached: nobody hears anything of it.
+    // Only the callees' flow node dies, which does not interrupt the audio.
     let report = struck(&demo, (1, 3), 1, || demo.kill(3));
     went_on(&demo, &report, &[1, 2], 5, Duration::from_millis(300));
     assert_eq!(epochs(&demo, 1), [1; CALLS]);
 }
 
-/// A phone at the first node calls another one there, which rings; then that node dies. The second node, to which the phones
-/// speak from then on, tells the called one to stop and rings it anew.
+/// Sets up a ringing call between two phones on n1, then kills n1. The phones switch to n2, which cancels the callee's
+/// leg and calls it again.
 fn ringing(demo: &Demo) -> Ringing {
     let mut call = Ringing::begin(demo, Phone::registered(demo, &demo.account(), 1), 1);
     demo.kill(1);
@@ -85,7 +85,7 @@ fn a_call_that_rings_when_its_node_dies_is_answered_or_given_up_at_the_next() {
     assert!(Call::audio_of(&ok).ip() == demo.sip(2).ip(), "{ok:?}");
     caller.hang_up(&mut out);
     callee.ended(&inc);
-    let cdr = eventually(SOON, "its CDR", || demo.items(2, "/v1/cdrs").first().cloned());
+    let cdr = eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").first().cloned());
     assert_eq!((&cdr["status"], &cdr["node"], &cdr["epoch"]), (&"answered".into(), &"n2".into(), &2.into()));
     back(&demo, 1);
 
@@ -98,7 +98,7 @@ fn a_call_that_rings_when_its_node_dies_is_answered_or_given_up_at_the_next() {
     assert_eq!(cdrs[0]["cause"], "cancelled");
 }
 
-/// Each node in turn is emptied and started anew, while calls talk and go on at whoever takes them.
+/// A node is drained, and later stopped and restarted, while its calls continue on other nodes.
 #[test]
 fn a_rolling_restart_drops_no_call() {
     let demo = Demo::start_with(&town());
@@ -111,9 +111,9 @@ fn a_rolling_restart_drops_no_call() {
     went_on(&demo, &report, &[1, 2, 3], 1, Duration::from_millis(200));
     let (code, out, errors) = demo.cli(2, &["node", "undrain", "n1"]);
     assert_eq!(code, 0, "{out}{errors}");
-    eventually(SOON, "n1 takes work again", || (demo.member(2, 1)?["state"] == "up").then_some(()));
+    eventually(SOON, "n1 is undrained", || (demo.member(2, 1)?["state"] == "up").then_some(()));
 
-    // Stopped without being emptied first: what it has goes with its goodbye.
+    // SIGTERM without a previous drain: the node hands its calls over as it stops.
     let report = struck(&demo, (1, 2), 1, || {
         let worker = demo.pid(1);
         demo.signal(1, "-TERM");
@@ -139,8 +139,8 @@ fn a_phone_whose_connection_died_with_its_node_is_told_of_its_call_when_it_regis
     caller.register();
     caller.is_told(&out);
     callee.hang_up(&mut inc);
-    assert!(caller.hears("BYE", SOON), "the call is one call again");
-    let cdr = eventually(SOON, "its CDR", || demo.items(2, "/v1/cdrs").first().cloned());
+    assert!(caller.hears("BYE", SOON), "the BYE reaches the reconnected caller");
+    let cdr = eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").first().cloned());
     assert_eq!((&cdr["cause"], &cdr["epoch"]), (&"normal_clearing".into(), &2.into()));
 }
 
@@ -152,19 +152,19 @@ fn who_hangs_up_at_a_node_that_may_not_speak_is_thanked_and_the_new_owner_hears_
     for node in ["n2", "n3"] {
         assert_eq!(demo.fault(1, &format!("cut {node}")), "done");
     }
-    let other = eventually(SOON, "its call goes on elsewhere", || {
+    let other = eventually(SOON, "another node takes the call over", || {
         (2..=3).find(|node| owned(&demo, 5 - node, *node) == Some(1))
     });
     assert_eq!(talk.caller.bye(&mut talk.out).status(), Some(200));
-    assert_eq!(owned(&demo, 5 - other, other), Some(1), "nobody else can know yet");
+    assert_eq!(owned(&demo, 5 - other, other), Some(1), "the new owner cannot know of the BYE yet");
     assert_eq!(demo.fault(1, "heal"), "done");
     eventually(SOON, "the call is over", || demo.items(other, "/v1/calls").is_empty().then_some(()));
     assert!(talk.callee.hears("BYE", SOON));
-    let cdr = eventually(SOON, "its CDR", || demo.items(other, "/v1/cdrs").first().cloned());
+    let cdr = eventually(SOON, "the CDR", || demo.items(other, "/v1/cdrs").first().cloned());
     assert_eq!((&cdr["cause"], &cdr["epoch"]), (&"normal_clearing".into(), &2.into()));
 }
 
-/// A phone at the first node calls one at the second, which rings; the first node is cut off, and another one rings it anew.
+/// Sets up a ringing call from n1 to a phone on n2, then partitions n1. The new owner calls the callee again.
 #[cfg(feature = "faults")]
 fn ringing_at_a_node_that_is_cut_off(demo: &Demo) -> Ringing {
     let mut call = Ringing::begin(demo, Phone::registered(demo, &demo.account(), 1), 2);
@@ -189,7 +189,7 @@ fn who_gives_up_at_a_node_that_lost_its_call_is_heard_by_the_new_owner() {
         assert_eq!((found.len(), &found[0]["cause"]), (cdrs, &"cancelled".into()), "{found:?}");
     };
 
-    // While that node may not speak: it is heard when it is back.
+    // CANCEL while the old owner is fenced: it is passed on when the partition heals.
     let call = ringing_at_a_node_that_is_cut_off(&demo);
     std::thread::scope(|scope| {
         scope.spawn(|| {
@@ -200,7 +200,7 @@ fn who_gives_up_at_a_node_that_lost_its_call_is_heard_by_the_new_owner() {
     });
     eventually(SOON, "n1 is up again", || (demo.member(2, 1)?["state"] == "up").then_some(()));
 
-    // When that node is back, and knows nothing of the INVITE any more.
+    // CANCEL after the old owner has rejoined and forgotten the INVITE.
     let call = ringing_at_a_node_that_is_cut_off(&demo);
     assert_eq!(demo.fault(1, "heal"), "done");
     eventually(SOON, "n1 has lost its call", || {
@@ -216,10 +216,10 @@ fn a_caller_whose_connection_died_with_its_node_lets_nobody_ring() {
     caller.register();
     let mut call = Ringing::begin(&demo, caller, 2);
     demo.kill(1);
-    // The phone is rung anew until it is known that nobody listens at the caller's Contact.
+    // The callee is called again until the new owner finds the caller's Contact unreachable.
     call.again();
     call.callee.cancelled(&call.inc);
-    let cdr = eventually(SOON, "its CDR", || demo.items(2, "/v1/cdrs").first().cloned());
+    let cdr = eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").first().cloned());
     assert_eq!((&cdr["cause"], &cdr["status"]), (&"node_lost".into(), &"not_answered".into()), "{cdr}");
 }
 
@@ -230,8 +230,8 @@ fn nodes_that_all_stop_at_once_end_their_calls() {
     let mut rings = Ringing::begin(&demo, Phone::registered(&demo, &demo.account(), 1), 3);
     std::thread::scope(|scope| {
         scope.spawn(|| demo.stop());
-        scope.spawn(|| assert!(talk.caller.hears("BYE", SOON), "who called hears that it is over"));
-        scope.spawn(|| assert!(talk.callee.hears("BYE", SOON), "and who was called"));
+        scope.spawn(|| assert!(talk.caller.hears("BYE", SOON), "the caller gets a BYE"));
+        scope.spawn(|| assert!(talk.callee.hears("BYE", SOON), "the callee gets a BYE"));
         scope.spawn(|| rings.callee.cancelled(&rings.inc));
         rings.caller.expect(&mut rings.out, 503);
     });
@@ -251,7 +251,7 @@ fn a_phone_on_a_connection_to_a_drained_node_is_told_at_once() {
     demo.await_registrations(1, &b, 1);
     let Talk { mut caller, mut out, mut callee, inc, .. } = Talk::between(caller, callee);
     callee.acknowledged(&inc);
-    // The connection stays at the node that is drained, which may not have heard yet whose the call is.
+    // The connection stays on the drained node, which may not know the call's new owner yet.
     let (code, text, errors) = demo.cli(1, &["node", "drain"]);
     assert_eq!(code, 0, "{text}{errors}");
     std::thread::scope(|scope| {

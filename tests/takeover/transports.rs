@@ -1,5 +1,5 @@
-//! Calls that outlive their node, by how their phones are reached and what was said of media: through a proxy that stays in
-//! the dialogs, at several contacts that ring, by an INVITE without a description.
+//! Takeover with different transports and offer/answer patterns: a record-routing proxy, forked calls, TLS, and late
+//! offers (INVITE without SDP).
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -12,7 +12,7 @@ use std::net::SocketAddrV4;
 use std::thread::sleep;
 use std::time::Duration;
 
-/// A phone that speaks to the proxy alone.
+/// A phone that sends everything through the proxy.
 fn behind(proxy: &Proxy, demo: &Demo, account: &Account) -> Phone {
     let mut phone = Phone::at(account, std::net::SocketAddrV4::new(demo.host(), 5060), proxy.address);
     phone.registers_with = vec![("Supported", "path")];
@@ -29,7 +29,7 @@ fn is_by(message: &Message, proxy: &Proxy) {
 #[track_caller]
 fn has_one_cdr(demo: &Demo) {
     for node in [2, 3] {
-        let cdr = eventually(SOON, "its CDR", || demo.items(node, "/v1/cdrs").first().cloned());
+        let cdr = eventually(SOON, "the CDR", || demo.items(node, "/v1/cdrs").first().cloned());
         assert_eq!((&cdr["cause"], &cdr["status"]), (&"normal_clearing".into(), &"answered".into()), "{cdr}");
         assert_eq!((&cdr["node"], &cdr["epoch"]), (&"n2".into(), &2.into()), "{cdr}");
         assert_eq!(demo.items(node, "/v1/cdrs").len(), 1);
@@ -50,14 +50,14 @@ fn a_call_through_a_proxy_goes_on_through_it_at_another_node() {
     callee.acknowledged(&inc);
     demo.kill(1);
 
-    // Neither registered at another node, and both are told by the proxy that their dialogs name.
+    // Neither phone registers again. Both get their re-INVITE through the proxy in the route set.
     for (phone, call) in [(&mut caller, &mut out), (&mut callee, &mut inc)] {
         let told = phone.is_told(call);
         is_by(&told, &proxy);
         assert_eq!(Call::audio_of(&told).ip(), demo.sip(2).ip());
         call.leg.refresh(&told);
     }
-    // And so is what they say.
+    // The phones' own requests use the proxy too.
     assert_eq!(caller.bye(&mut out).status(), Some(200));
     assert!(callee.hears("BYE", SOON));
     has_one_cdr(&demo);
@@ -73,7 +73,7 @@ fn of_several_phones_that_ring_when_their_node_dies_all_ring_anew_and_one_answer
     let mut out = caller.call(&b.number);
     let rung: Vec<Call> = phones.iter_mut().map(Phone::rings).collect();
     caller.response(&mut out, 180);
-    eventually(SOON, "the log has the call", || (demo.items(2, "/v1/calls").len() == 1).then_some(()));
+    eventually(SOON, "the call is committed", || (demo.items(2, "/v1/calls").len() == 1).then_some(()));
     demo.kill(1);
     for phone in [&mut caller].into_iter().chain(&mut phones[..2]) {
         phone.turn_to(demo.sip(2));
@@ -106,7 +106,7 @@ fn an_offer_that_nobody_had_answered_when_the_node_died_is_answered_at_the_next(
     let mut inc = callee.incoming();
     assert!(inc.invite.body.is_empty(), "{:?}", inc.invite);
     callee.answer(&mut inc, 200, "OK");
-    // The caller's ACK is too late for the first node.
+    // The first node dies before the caller sends its ACK.
     caller.hears_answer(&out);
     demo.kill(1);
     caller.turn_to(demo.sip(2));
@@ -142,7 +142,7 @@ fn a_call_that_began_without_a_description_goes_on_with_what_was_agreed() {
 
 #[track_caller]
 fn goes_on_hearing(phone: &Baresip) {
-    eventually(SOON * 2, "sound goes on", || {
+    eventually(SOON * 2, "audio continues", || {
         let before = phone.heard()?.seconds_of_sound();
         sleep(Duration::from_secs(1));
         (phone.heard()?.seconds_of_sound() > before + 0.5).then_some(())
@@ -161,7 +161,7 @@ fn a_phone_with_a_connection_to_the_node_that_goes_on_hears_the_other_again() {
     caller.dial(&b);
     [&caller, &callee].into_iter().for_each(goes_on_hearing);
     demo.kill(2);
-    // Longer than what is on its way to the files.
+    // Wait until buffered audio has reached the recording files.
     sleep(Duration::from_secs(2));
     [&caller, &callee].into_iter().for_each(goes_on_hearing);
     assert_eq!(demo.items(1, "/v1/calls")[0]["node"], "n1");

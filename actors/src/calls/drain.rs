@@ -1,4 +1,4 @@
-//! A node is emptied before maintenance: it takes no new work, and hands its calls over one by one.
+//! Draining a node before maintenance: it refuses new work and hands its calls over one at a time.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -11,19 +11,19 @@ use crate::calls::Calls;
 use crate::calls::ports::LINGER;
 use crate::supervision::registry::Children;
 
-/// Between two calls, so that neither the log nor their phones are flooded.
+/// The pause between two handovers, which avoids flooding the Raft log and the phones.
 const BETWEEN: Duration = Duration::from_millis(10);
-/// What could not be moved at once is tried again after this: a call in the middle of an exchange, or one that rings.
+/// The delay before another attempt at calls that could not move, because they were ringing or in a transaction.
 const AGAIN: Duration = Duration::from_millis(500);
 
-/// Phones have heard within this that their call is another node's.
+/// The time allowed for phones to receive the new owner's re-INVITE.
 const HEARD: Duration = Duration::from_millis(300);
 
-/// The log says whether this node is to be emptied.
+/// Starts or stops draining, as the Raft log directs.
 pub(crate) fn follow(calls: &Arc<Calls>, on: bool) {
     let was_on = calls.node.draining.swap(on, Ordering::Relaxed);
     if on && !was_on {
-        tracing::info!(calls = calls.registry.len(), "this node is emptied");
+        tracing::info!(calls = calls.registry.len(), "draining this node");
         let calls = Arc::clone(calls);
         tokio::spawn(async move {
             while calls.node.is_draining() && calls.registry.len() > 0 {
@@ -36,11 +36,12 @@ pub(crate) fn follow(calls: &Arc<Calls>, on: bool) {
             leave_addresses(&calls).await;
         });
     } else if was_on && !on {
-        tracing::info!("this node takes work again");
+        tracing::info!("drain ended; this node accepts new work");
     }
 }
 
-/// Phones that know this node's service address alone go on at another one. Those of the last calls have heard by then where they are.
+/// Hands this node's service addresses to another node, for phones that know no other address. Waits first until the
+/// phones of the last calls have been re-INVITEd.
 async fn leave_addresses(calls: &Calls) {
     tokio::time::sleep(HEARD).await;
     while calls.node.is_draining() {
@@ -54,7 +55,8 @@ async fn leave_addresses(calls: &Calls) {
     }
 }
 
-/// Asks each call once to go; where to is decided for each anew, so that they are spread. False when nobody takes any.
+/// Asks each call once to move. The successor is chosen per call, to spread the load. Returns false if no node can take
+/// calls.
 pub(crate) async fn hand_over(calls: &Calls) -> bool {
     for id in calls.registry.ids() {
         let Some(to) = calls.node.cluster.view().successor_for(id, calls.node.id) else { return false };
@@ -66,16 +68,16 @@ pub(crate) async fn hand_over(calls: &Calls) -> bool {
     true
 }
 
-/// A node that stops hands calls over for so long: four hundred, and a moment for the last ones' phones. What is left goes with
-/// its goodbye.
+/// The time that a stopping node spends on handovers: enough for 400 calls and the last re-INVITEs. Any remaining calls
+/// fail over when the node announces its exit.
 const LEAVE: Duration = Duration::from_secs(7);
-/// How long the others may take to hear that it takes no calls.
+/// The time allowed for committing the drain command.
 const TOLD: Duration = Duration::from_millis(500);
-/// Nodes that were told to stop at one time hear of each other within this.
+/// Nodes that are stopped at the same moment see each other's drain commands within this time.
 const TOGETHER: Duration = Duration::from_millis(150);
 
-/// Before the end of the process, while there are calls: the others hear that this node takes none, then its calls go. False
-/// when nobody takes any.
+/// Drains the node before the process exits: commits the drain command, then hands the calls over. Returns false if no
+/// node can take calls.
 pub(crate) async fn leave(calls: &Arc<Calls>) -> bool {
     let drain = Command::Drain { node: calls.node.id, on: true, reason: "the node stops".into() };
     let emptied = async {
@@ -91,15 +93,15 @@ pub(crate) async fn leave(calls: &Arc<Calls>) -> bool {
             tokio::time::sleep(BETWEEN).await;
         }
         leave_addresses(calls).await;
-        // The last ones' phones still send here, until they have heard of the new owner.
+        // The phones of the last calls keep sending here until the new owner's re-INVITE reaches them.
         tokio::time::sleep(LINGER).await;
     };
     let _ = tokio::time::timeout(LEAVE, emptied).await;
     calls.node.cluster.view().successor(calls.node.id).is_some()
 }
 
-/// Where all nodes stop at once, one that is done stays for what the others end: their phones may be reached by it, and the log
-/// wants a quorum.
+/// When all nodes stop at once, keeps this one running until the others have ended their calls. They may reach their
+/// phones through it, and the Raft log needs a quorum.
 pub(crate) async fn stay(calls: &Calls, until: Instant) {
     let others_end = || {
         let view = calls.node.cluster.view();

@@ -8,29 +8,29 @@ use tandem_state::{CallId, Cause};
 use crate::node::LocalNode;
 use crate::peers::messages::{Ask, Told, decode, encode};
 
-/// How long the owner of a call is waited for.
+/// The timeout for the owner's response.
 const OWNER_WAIT: Duration = Duration::from_secs(3);
 
-/// Why a call was not hung up.
+/// The reason why a call could not be hung up.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotHungUp {
-    /// No such call, or it has ended.
+    /// The call does not exist, or has ended.
     #[error("no such call")]
     NotFound,
-    /// Its owner doesn't answer.
-    #[error("the call's node does not answer: {0}")]
+    /// The owner node did not respond.
+    #[error("the node that owns the call did not respond: {0}")]
     Unreachable(String),
-    /// Its owner refused.
-    #[error("the call's node refused")]
+    /// The owner node refused the request.
+    #[error("the node that owns the call refused to end it")]
     Refused,
 }
 
-/// Has the owner of a call, another node, end it.
+/// Asks the node that owns a call to end it.
 pub(crate) async fn hang_up_elsewhere(node: &LocalNode, call: CallId, cause: Cause) -> Result<(), NotHungUp> {
     let owner = node.cluster.view().calls.active.get(&call).map(|call| call.owner);
     let owner = owner.filter(|owner| *owner != node.id).ok_or(NotHungUp::NotFound)?;
     let ask = match cause {
-        // What an older build understands.
+        // Older releases understand only this request.
         Cause::AdminHangup => Ask::HangUp { call },
         _ => Ask::End { call, cause },
     };

@@ -1,6 +1,6 @@
-//! Media control: what the media workers report becomes inputs of calls.
+//! The `MediaControl` actor, which turns events from the RTP workers into inputs for calls.
 //!
-//! Supervised by `Node`. It holds nothing: sessions belong to the workers, their handles to the calls.
+//! `Node` supervises it. It has no state: the workers own the sessions, and the calls own the session handles.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ impl Actor for MediaControl {
     ) -> Result<(), ActorProcessingErr> {
         let (session, input, is_end) = match event {
             Event::Silent { session, since_ms } => (session, call::Input::MediaSilent { since_ms }, true),
-            // Without a lease its phone can't be asked, and would seem to be gone.
+            // Without a lease this node cannot ping the phone, which would then look dead.
             Event::EndSilent { .. } if !calls.node.lease.holds() => return Ok(()),
             Event::EndSilent { session, end, since_ms } => {
                 (session, call::Input::EndSilent { end, since_ms }, false)
@@ -61,7 +61,7 @@ impl Actor for MediaControl {
         };
         if let Some((call, slot)) = calls.call_of_session(session) {
             if is_end {
-                tracing::info!(%call, ?input, "the call's media ends it");
+                tracing::info!(%call, ?input, "ending the call because of a media event");
             }
             let _ = slot.send(input);
         }

@@ -1,4 +1,4 @@
-//! How machines' outputs are carried out.
+//! Executes the outputs of a call's machine.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -20,18 +20,18 @@ use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
 use crate::supervision::slot::Slot;
 
-/// A call's way to the world.
+/// The handles through which a call's machine acts.
 pub(crate) struct CallPorts {
     pub(crate) calls: Arc<Calls>,
     pub(crate) call: CallId,
     tenant: TenantId,
-    /// The lease under which this node has the call. With the lease's end the call is another's, or over.
+    /// The lease epoch under which this node owns the call. When that lease ends, the call moves or ends.
     pub(crate) epoch: NodeEpoch,
     pub(crate) media: Session,
     first_sequence: u16,
-    /// Counts the plans of its media.
+    /// Counts the media plans, so that a slow prompt load cannot apply an outdated one.
     plans: Arc<AtomicU64>,
-    /// The call was handed over: its media carries on a moment after its end here.
+    /// Set after a handover: this node keeps relaying media briefly after its machine has ended.
     lingers: AtomicBool,
 }
 
@@ -52,7 +52,7 @@ impl Ports for CallPorts {
     }
 
     fn carry_out(&self, slot: &Arc<Slot<Call>>, output: call::Output) {
-        // Once this node has the call again, what is asked and answered is the present machine's.
+        // If the call has returned to this node, its transactions belong to the new machine. Do not abandon them.
         if output == call::Output::Abandon && !self.calls.registry.is_present(&self.call, slot) {
             return;
         }
@@ -64,13 +64,13 @@ impl Ports for CallPorts {
 
     fn ended(member: &Member<Self>) {
         let ports = &member.ports;
-        tracing::info!(call = %ports.call, tenant = %ports.tenant, "call over");
+        tracing::info!(call = %ports.call, tenant = %ports.tenant, "call ended");
         ports.calls.media.recordings.forget_name(call::name_of(ports.call));
         ports.calls.media.faxes.wires.forget(ports.call);
         ports.calls.let_go(&member.slot);
     }
 
-    /// It ends with a CDR by a machine that does nothing else.
+    /// A separate task writes the CDR.
     fn given_up(member: &Member<Self>) {
         super::abandon(member);
     }
@@ -88,7 +88,7 @@ impl CallPorts {
         match chore {
             Chore::Send { ref message, .. } if !self.calls.node.may_say(self.epoch, message) => {}
             Chore::Send { message, flow } => {
-                // An ACK that is lost is asked for again by the far end's next 2xx.
+                // If an ACK is lost, the peer retransmits its 2xx, which triggers another ACK.
                 let _ = self.calls.sockets.send(&flow, message.bytes().clone());
             }
             Chore::Propose { what, command } => self.propose(slot, what, *command),
@@ -100,7 +100,7 @@ impl CallPorts {
             Chore::Seek(wanted) => seek(&self.calls, &self.media, slot, &wanted),
             Chore::Feature(request) => self.feature(slot, request),
             Chore::SetMedia(plan) => self.set_media(plan),
-            // Of calls the log has decided that.
+            // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
             Chore::Record { taken, .. }
                 if matches!(*taken, Taken::Message(_))
                     && !self.calls.node.cluster.view().has_storage(self.tenant, 0) =>
@@ -153,7 +153,7 @@ impl CallPorts {
         });
     }
 
-    /// Sounds that are not at hand are loaded first; until then there is silence in their place.
+    /// Applies a media plan. Prompts that are not cached are loaded first, and silence plays until then.
     fn set_media(&self, mut plan: MediaPlan) {
         let number = self.plans.fetch_add(1, Ordering::SeqCst) + 1;
         plan.first_sequence = Some(self.first_sequence);
@@ -169,7 +169,7 @@ impl CallPorts {
         let (call, tenant) = (self.call, self.tenant);
         tokio::spawn(async move {
             prompts::load(&calls.media.prompts, to_load).await;
-            // A later plan stands.
+            // Do not overwrite a newer plan.
             if plans.load(Ordering::SeqCst) == number {
                 calls.media.prompts.put_into(&mut plan, &calls.node.cluster.view(), tenant);
                 apply(call, &media, plan);
@@ -177,7 +177,8 @@ impl CallPorts {
         });
     }
 
-    /// The consultation may be another node's, and younger than what this one has applied.
+    /// Catches up with the Raft log first: the consultation call of an attended transfer may be on another node, and
+    /// newer than this node's view.
     fn seek_when_known(&self, slot: &Arc<Slot<Call>>, wanted: Wanted) {
         let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
         tokio::spawn(async move {
@@ -193,7 +194,7 @@ impl CallPorts {
         tokio::spawn(async move {
             let outcome = calls.node.propose(command).await;
             if let Some(Err(refusal)) = &outcome {
-                tracing::info!(%call, ?what, %refusal, "the log refused");
+                tracing::info!(%call, ?what, %refusal, "a call's proposal was refused");
             }
             slot.answer(call::Input::Proposed { what, outcome });
         });
@@ -203,12 +204,12 @@ impl CallPorts {
         let (calls, call) = (Arc::clone(&self.calls), self.call);
         tokio::spawn(async move {
             if let Err(error) = hang_up_elsewhere(&calls.node, call, cause).await {
-                tracing::warn!(%call, %error, "a call that is another node's now is not ended, as was wanted here");
+                tracing::warn!(%call, %error, "cannot forward the hangup to the call's new owner");
             }
         });
     }
 
-    /// The worker's last counters are worth a short wait; without them the CDR has no figures.
+    /// Waits briefly for the worker's final counters. Without them the CDR has no quality statistics.
     fn close_media(&self, slot: &Arc<Slot<Call>>) {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
         tokio::spawn(async move {
@@ -218,7 +219,7 @@ impl CallPorts {
         });
     }
 
-    /// Gives the RTP ports back; closing again does nothing.
+    /// Releases the RTP ports. A second call does nothing.
     pub(crate) fn close(self: &Arc<Self>) {
         if !self.lingers.load(Ordering::Relaxed) {
             return drop(self.media.close());
@@ -240,7 +241,7 @@ impl CallPorts {
     }
 }
 
-/// Each phone's leg is known before anything can come of it.
+/// Resolves the targets of a call. Registers each new leg's dialog before a response can arrive for it.
 fn seek(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, wanted: &Wanted) {
     let (call, tenant) = slot.with(|call| (call.id(), call.tenant()));
     let mut free = wanted.ends.iter().copied();
@@ -254,7 +255,7 @@ fn seek(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, wanted: &Wanted)
 
 fn apply(call: CallId, media: &Session, plan: MediaPlan) {
     if let Err(error) = media.apply(plan) {
-        tracing::error!(%call, %error, "a media plan was not taken");
+        tracing::error!(%call, %error, "cannot apply the media plan");
     }
 }
 
@@ -263,12 +264,12 @@ pub(crate) const LINGER: std::time::Duration = std::time::Duration::from_secs(2)
 const LINGER_POLL: std::time::Duration = std::time::Duration::from_millis(20);
 /// Allows for RTP that the phones sent before the new owner's ACK reached them.
 const IN_FLIGHT: std::time::Duration = std::time::Duration::from_millis(60);
-/// How long a transfer waits for the log.
+/// The time that a transfer waits for this node to catch up with the Raft log.
 const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
-/// How long the end of a call waits for its media figures.
+/// The time that an ending call waits for its media statistics.
 const COUNTERS_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// The worse of both directions, as the CDR has it.
+/// The call quality for the CDR: the worse of the two directions.
 fn figures(counters: &SessionCounters) -> Quality {
     let mut packets = counters.ends.iter().map(|end| end.received.packets);
     let (caller_packets, callee_packets) = (packets.next().unwrap_or(0), packets.sum());

@@ -1,4 +1,5 @@
-//! Calls that this node makes itself, when the log says that it is time. What they are is [`tandem_switching::features::scheduled_call`]'s.
+//! Originates scheduled calls when the Raft log says that they are due. [`tandem_switching::features::scheduled_call`]
+//! builds the call.
 
 use std::sync::Arc;
 
@@ -9,18 +10,18 @@ use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
 use crate::media::ends;
 
-/// One that can't begin is another node's to make after a while.
+/// Originates one scheduled call. If it cannot start here, another node tries later.
 pub(crate) fn call(calls: &Arc<Calls>, tenant: TenantId, id: &str) {
     let view = calls.node.cluster.view();
     let known = calls.env.known(&view);
     let Some(new) = scheduled_call::call(&known, tenant, id) else {
-        tracing::warn!(%tenant, id, "an appointment leads nowhere");
+        tracing::warn!(%tenant, id, "a scheduled call has no valid destination");
         return;
     };
     let Ok(media) = calls.media.engine.open(new.ends()) else { return };
     let (call, _) = calls.tasks.admission.receive(|reception| reception.begin(&known, new, &ends(&media)));
     let Some(call) = call else { return drop(media.close()) };
-    tracing::info!(call = %call.id(), %tenant, id, "the switch calls somebody itself");
+    tracing::info!(call = %call.id(), %tenant, id, "originating a scheduled call");
     let ports = CallPorts::new(Arc::clone(calls), &call, media);
     calls.start_call(call, ports);
 }

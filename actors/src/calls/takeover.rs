@@ -1,5 +1,5 @@
-//! Calls that the log gave to this node: their media gets ports here, and their machine, made by
-//! [`tandem_switching::failover::takeover`], gets an actor.
+//! Takeover of calls that the Raft log assigned to this node. Opens their RTP ports, and starts an actor for the
+//! machine that [`tandem_switching::failover::takeover`] rebuilds.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,8 @@ use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
 use crate::media::ends;
 
-/// Goes on with a call that is this node's since the log said so; `is_proven`: its former owner's process has ended.
+/// Resumes a call that the Raft log assigned to this node. `is_proven`: the previous owner's process is known to have
+/// exited.
 pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     let view = calls.node.cluster.view();
     let Some(record) = view.calls.active.get(&id).filter(|call| call.owner == calls.node.id) else { return };
@@ -24,18 +25,18 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
         if slot.with(Call::epoch) == record.epoch {
             return;
         }
-        // The call was this node's, then another's, and is this node's again, before the former machine has ended.
+        // The call moved away and came back before its previous machine here had ended.
         calls.let_go(&slot);
     }
     let known = calls.env.known(&view);
     let succession = Succession::new(&known, record, is_proven);
     let is_talking = succession.as_ref().is_some_and(Succession::is_up);
     let Some((call, media)) = succession.and_then(|succession| begin(calls, &known, succession)) else {
-        tracing::error!(call = %id, "this node can't go on with a call of a lost node: it is ended");
+        tracing::error!(call = %id, "cannot take over a call from a failed node; ending it");
         metrics::counter!("tandem_calls_not_taken_over_total").increment(1);
         return calls.end_in_log(id);
     };
-    tracing::info!(call = %id, epoch = %call.epoch(), is_proven, "this node goes on with the call");
+    tracing::info!(call = %id, epoch = %call.epoch(), is_proven, "took over the call");
     metrics::counter!("tandem_calls_taken_over_total").increment(1);
     calls.adrift.insert(id);
     let taken_us = SystemClock.monotonic_us();
@@ -47,7 +48,7 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     }
 }
 
-/// `None` when there are no ports, or the call can't go on.
+/// Returns `None` if no RTP ports are free or the call cannot be resumed.
 fn begin(calls: &Calls, known: &Known<'_>, succession: Succession) -> Option<(Call, Session)> {
     let media = calls.media.engine.open(succession.ends()).ok()?;
     let call = succession.begin(known, &ends(&media), &calls.settings);
@@ -57,11 +58,11 @@ fn begin(calls: &Calls, known: &Known<'_>, succession: Succession) -> Option<(Ca
     Some((call?, media))
 }
 
-/// How often is looked, at first and later, and for how long.
+/// The polling phases of `measure_takeover`: interval and number of polls.
 const LOOKS: [(Duration, u32); 2] = [(Duration::from_millis(100), 30), (Duration::from_secs(1), 60)];
 
-/// Measures a takeover: how long until both phones knew of it, and until each was heard here. A phone that holds is never heard;
-/// one that can't be told in all this time is counted.
+/// Records the time until both phones know the new owner, and the time until RTP from both has arrived. A phone on hold
+/// may send no RTP. A call whose phones are never notified is counted separately.
 async fn measured(calls: Arc<Calls>, id: CallId, session: SessionId, taken_us: u64) {
     let (mut is_told, mut is_heard) = (false, false);
     let pauses = LOOKS.into_iter().flat_map(|(pause, times)| (0..times).map(move |_| pause));
@@ -92,13 +93,13 @@ fn seconds(from_us: u64, until_us: u64) -> f64 {
     until_us.saturating_sub(from_us) as f64 / 1e6
 }
 
-/// Since when all ends are heard.
+/// The time by which every end had sent its first packet.
 fn heard_since(counters: &SessionCounters) -> Option<u64> {
     let firsts: Option<Vec<u64>> = counters.ends.iter().map(|end| end.received.first_us).collect();
     firsts?.into_iter().max()
 }
 
-/// A node is lost: calls of this node that reach a phone by it try other ways.
+/// Finds other routes for the legs of this node's calls whose flow node has failed.
 pub(crate) fn flow_node_lost(calls: &Calls, node: NodeId) {
     for (id, slot) in calls.registry.ids().into_iter().filter_map(|id| Some((id, calls.call(id)?))) {
         let inputs = calls.env.decide(|known| slot.with(|call| takeover::flow_node_lost(known, call, node)));
@@ -109,17 +110,17 @@ pub(crate) fn flow_node_lost(calls: &Calls, node: NodeId) {
     }
 }
 
-/// A lost node's sockets are open again: phones that it reached and nobody could tell where their calls are, are told by it.
+/// A failed flow node is serving SIP again: notifies the phones that only it can reach of their calls' new owner.
 pub(crate) fn flow_node_back(calls: &Calls, node: NodeId) {
     tell_adrift(calls, |known, call| takeover::flow_node_back(known, call, node));
 }
 
-/// A phone registered: if it talks in a call that it was not told of yet, it is told by this way.
+/// A phone has registered: if it is in a call whose new owner it does not know, notifies it over the new flow.
 pub(crate) fn came_back(calls: &Calls, binding: &Binding) {
     tell_adrift(calls, |known, call| takeover::came_back(known, call, binding));
 }
 
-/// Tells something to each call of which a phone was not told yet where it is.
+/// Sends inputs to each call that may still have a leg to notify of the takeover.
 fn tell_adrift(calls: &Calls, inputs: impl Fn(&Known<'_>, &Call) -> Vec<Input>) {
     for id in calls.adrift.all() {
         let Some(slot) = calls.call(id) else { continue };

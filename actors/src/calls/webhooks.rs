@@ -1,4 +1,4 @@
-//! Servers of customers, which callflows and calendars ask. What they are told and what they say is in no log.
+//! Webhooks: HTTP requests from call flows to customers' servers. Request and response bodies are never logged.
 
 use std::sync::{Arc, OnceLock};
 
@@ -8,7 +8,7 @@ use tandem_cluster::Cluster;
 use tandem_state::{CallId, Party, TenantId};
 use tandem_transport::http::{Web, WebError};
 
-/// For whom a server is asked.
+/// The call that a webhook is sent for.
 pub(crate) struct Asked {
     pub(crate) call: CallId,
     pub(crate) tenant: TenantId,
@@ -37,7 +37,7 @@ impl Servers {
     }
 }
 
-/// What the server says; an empty answer if it fails, which the flow has a step for.
+/// Sends a webhook. Returns an empty answer on failure, which the call flow handles as the `failed` outcome.
 pub(crate) async fn ask(servers: &Servers, asked: Asked, question: Question) -> Answer {
     let began = std::time::Instant::now();
     let answer = post(servers, &asked, &question).await;
@@ -62,7 +62,7 @@ async fn post(servers: &Servers, asked: &Asked, question: &Question) -> Result<V
     servers.web()?.post(&question.url, &body, std::time::Duration::from_millis(within_ms)).await
 }
 
-/// `{"outcome": "passed", "values": {"mark": 87}}`
+/// Parses a response such as `{"outcome": "passed", "values": {"mark": 87}}`.
 fn read(answer: Value) -> Answer {
     let outcome = match answer.get("outcome") {
         None | Some(Value::Null) if answer.is_object() => "done".to_owned(),

@@ -1,5 +1,5 @@
-//! Faxes: each is sent or taken by a program of its own, `tandem-fax`, which hears and speaks by a wire. Whatever a strange machine does to that
-//! program, no call notices.
+//! Fax. Each fax is sent or received by its own `tandem-fax` process, which exchanges audio or T.38 with the media
+//! session through a wire. A remote machine that crashes the process cannot affect other calls.
 
 mod frames;
 mod pipes;
@@ -29,23 +29,24 @@ use self::pipes::Pipes;
 use crate::node::random;
 use crate::supervision::slot::Slot;
 
-/// The program, beside this one or where programs are.
+/// The fax program, found next to this executable or in `PATH`.
 const PROGRAM: &str = "tandem-fax";
-/// By which documents become pages.
+/// The program that renders a PDF into page images.
 const DRAWS: &str = "pdftoppm";
-/// Pages as a viewer shows them, in as many dots as a fax of A4 has; one more than is sent, so that a longer document is refused.
+/// Renders the visible area at the resolution of an A4 fax. The page limit is one above the maximum, so that a longer
+/// document is refused and not truncated.
 const PAGES: [&str; 5] = ["-cropbox", "-scale-to", "2350", "-l", "201"];
-/// Between two looks at the wire.
+/// The interval at which the wire is polled.
 const LOOK: Duration = Duration::from_millis(10);
-/// Nobody faxes longer.
+/// The maximum duration of a fax.
 const LONGEST: Duration = Duration::from_secs(3_600);
-/// A document becomes pages within this time.
+/// The timeout for rendering a document.
 const DRAWN: Duration = Duration::from_secs(60);
-/// A program that does not answer for so long is ended.
+/// A fax process that does not respond for this long is killed.
 const HANGS: Duration = Duration::from_secs(20);
-/// Octets that are read of the program's report.
+/// The maximum number of bytes read from the process's report.
 const REPORT_MAX: u64 = 4_096;
-/// Faxes that a node has at once, and those of one tenant: each is a process.
+/// The limits on concurrent faxes per node and per tenant. Each fax is a process.
 const AT_ONCE: usize = 200;
 const AT_ONCE_OF_TENANT: usize = 50;
 
@@ -54,11 +55,11 @@ pub(crate) struct Faxes {
     pub(crate) wires: Wires,
 }
 
-/// The wires of calls that this node has.
+/// The wires of this node's fax calls.
 #[derive(Default)]
 pub(crate) struct Wires(Mutex<HashMap<CallId, (TenantId, Wire)>>);
 
-/// Whose it is.
+/// The call that a fax belongs to.
 pub(crate) struct Line {
     pub(crate) tenant: TenantId,
     pub(crate) call: CallId,
@@ -67,7 +68,7 @@ pub(crate) struct Line {
 }
 
 impl Wires {
-    /// Puts the call's wire where its plan has one.
+    /// Attaches the call's wire to each processor in the plan that needs it.
     pub(crate) fn put_into(&self, plan: &mut MediaPlan, call: CallId) {
         for node in &mut plan.nodes {
             if let NodePlan::Wired { wire, .. } = node {
@@ -76,16 +77,16 @@ impl Wires {
         }
     }
 
-    /// The call is over.
+    /// Removes the wire of a call that has ended.
     pub(crate) fn forget(&self, call: CallId) {
         self.lock().remove(&call);
     }
 
-    /// Gives a call its wire, if there is room for one more fax.
+    /// Creates a wire for a call, unless a limit on concurrent faxes is reached.
     fn admit(&self, tenant: TenantId, call: CallId) -> io::Result<Arc<Frames>> {
         let mut all = self.lock();
         if all.len() >= AT_ONCE || all.values().filter(|(of, _)| *of == tenant).count() >= AT_ONCE_OF_TENANT {
-            return Err(io::Error::other("too many faxes at once"));
+            return Err(io::Error::other("too many concurrent faxes"));
         }
         let wire = Arc::new(Frames::default());
         all.insert(call, (tenant, Wire(Arc::clone(&wire) as Arc<_>)));
@@ -101,7 +102,7 @@ impl Wires {
     }
 }
 
-/// The wire is there at once. The call in `slot` is told how the fax goes.
+/// Starts a fax. The wire exists when this returns; the call in `slot` gets the result later.
 pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, line: Line, fax: Fax) {
     let (faxes, wire) = (Arc::clone(faxes), faxes.wires.admit(line.tenant, line.call));
     tokio::spawn(async move {
@@ -111,14 +112,14 @@ pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, line: Line, fax: 
             Ok(()) => metrics::counter!("tandem_faxes_total", "result" => "ok").increment(1),
             Err(error) => {
                 metrics::counter!("tandem_faxes_total", "result" => "failed").increment(1);
-                tracing::warn!(%call, %tenant, %error, "a fax did not go through");
+                tracing::warn!(%call, %tenant, %error, "fax failed");
             }
         }
         slot.answer(Input::Told(Event::Faxed(outcome.is_ok())));
     });
 }
 
-/// Ends as soon as the outcome is known: a fax that was delivered must not be sent again because its receiver hung up first.
+/// Returns as soon as the outcome is known: a delivered fax must not be resent because the receiver hung up first.
 async fn run(
     faxes: Arc<Faxes>,
     slot: &Arc<Slot<Call>>,
@@ -128,7 +129,7 @@ async fn run(
 ) -> io::Result<()> {
     let watched = Arc::clone(&wire);
     let program = tokio::spawn(async move {
-        // Not by the call's id: a former owner on this machine may have left a folder.
+        // The name is random, not the call ID: a previous owner on this machine may have left a folder behind.
         let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", random()));
         let outcome = carry_out(&faxes, &line, &fax, &wire, &folder).await;
         let _ = tokio::fs::remove_dir_all(&folder).await;
@@ -159,7 +160,7 @@ async fn carry_out(
     if sends {
         draw(faxes, line.tenant, &fax.sends, folder).await?;
     }
-    // A sender shows the number that he calls from, a receiver the one that was called.
+    // The station ID is the calling number when sending, and the called number when receiving.
     let own = if sends { &line.from } else { &line.to };
     let mut program = Command::new(beside_this_one());
     program.arg(if sends { "send" } else { "receive" }).arg(folder).arg(&own.number);
@@ -192,10 +193,10 @@ fn beside_this_one() -> PathBuf {
     own.filter(|path| path.exists()).unwrap_or_else(|| PROGRAM.into())
 }
 
-/// Makes pages of a document.
+/// Renders a document into page images in `folder`.
 async fn draw(faxes: &Arc<Faxes>, tenant: TenantId, document: &str, folder: &Path) -> io::Result<()> {
     let hash = faxes.cluster.view().find::<Object>(tenant, document).map(|object| object.hash);
-    let hash = hash.ok_or_else(|| io::Error::other(format!("there is no document {document}")))?;
+    let hash = hash.ok_or_else(|| io::Error::other(format!("document {document} not found")))?;
     let bytes =
         faxes.cluster.file(hash).await?.ok_or_else(|| io::Error::other("no node has the document"))?;
     let path = folder.join("document.pdf");
@@ -204,10 +205,11 @@ async fn draw(faxes: &Arc<Faxes>, tenant: TenantId, document: &str, folder: &Pat
     program.arg("-mono").args(PAGES).arg(&path).arg(folder.join("page")).kill_on_drop(true);
     let drawn = timeout(DRAWN, program.output()).await?;
     let drawn = drawn.map_err(|error| io::Error::new(error.kind(), format!("{DRAWS}: {error}")))?;
-    if drawn.status.success() { Ok(()) } else { Err(io::Error::other("the document can't be drawn")) }
+    if drawn.status.success() { Ok(()) } else { Err(io::Error::other("cannot render the document")) }
 }
 
-/// Hands on what is heard and said until the program has done, or the call is over. Gives its last line.
+/// Relays frames between the wire and the process until either the process or the call ends. Returns the last line of
+/// the process's report.
 async fn speak(faxes: &Arc<Faxes>, call: CallId, wire: &Frames, program: &mut Child) -> io::Result<String> {
     let (Some(input), Some(output), Some(errors)) =
         (program.stdin.take(), program.stdout.take(), program.stderr.take())
@@ -226,12 +228,12 @@ async fn speak(faxes: &Arc<Faxes>, call: CallId, wire: &Frames, program: &mut Ch
     let mut report = Vec::new();
     timeout(HANGS, errors.take(REPORT_MAX).read_to_end(&mut report)).await??;
     let report = String::from_utf8_lossy(&report);
-    let said = report.lines().last().unwrap_or("failed 0 it said nothing");
+    let said = report.lines().last().unwrap_or("failed 0 no report from the fax process");
     tracing::info!(%call, said, by, "a fax is over");
     Ok(said.to_owned())
 }
 
-/// What came becomes a message, also where the line broke behind the first pages.
+/// Stores the received pages as a message, even if the call dropped before the last page.
 async fn take(
     faxes: &Arc<Faxes>,
     line: &Line,
@@ -242,7 +244,7 @@ async fn take(
     let pdf = tokio::fs::read(folder.join("fax.pdf")).await?;
     let state = faxes.cluster.view();
     if !state.has_storage(line.tenant, 0) {
-        return Err(io::Error::other("the tenant's storage is used up"));
+        return Err(io::Error::other("the tenant's storage quota is exhausted"));
     }
     let now = faxes.cluster.now();
     let message = Message {
@@ -258,7 +260,7 @@ async fn take(
         ..Message::default()
     };
     let kept = recording::keep(&state, line.tenant, Taken::Message(message));
-    let (principal, key, command) = kept.ok_or_else(|| io::Error::other("its tenant is gone"))?;
+    let (principal, key, command) = kept.ok_or_else(|| io::Error::other("the tenant no longer exists"))?;
     let committed = faxes.cluster.propose(principal, Some(key), command).await.map_err(io::Error::other)?;
     committed.outcome.map(drop).map_err(|refusal| io::Error::other(refusal.to_string()))
 }

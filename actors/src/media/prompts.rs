@@ -1,5 +1,4 @@
-//! The sounds that players play: those that ship, and tenants' own. Each is decoded when it is first wanted, off the threads that serve
-//! calls.
+//! The cache of prompts, both built-in and uploaded by tenants. A prompt is decoded on first use, on a blocking thread.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -15,24 +14,24 @@ use tandem_switching::call::{MESSAGE, NAME};
 
 type Samples = Arc<[i16]>;
 
-/// Where a sound comes from.
+/// The source of a prompt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) enum File {
-    /// It ships under this name.
+    /// A built-in prompt, by name.
     Shipped(String),
-    /// It is a tenant's.
+    /// A tenant's file.
     Own(FileHash),
 }
 
-/// Sounds that were played lately.
+/// The decoded samples of recently played prompts.
 pub(crate) struct Sounds {
     cluster: Cluster,
     known: Mutex<HashMap<File, Samples>>,
-    /// One is decoded at a time, for all who wait for it.
+    /// Serialises decoding, so that concurrent calls decode a prompt only once.
     loading: tokio::sync::Mutex<()>,
 }
 
-/// Samples that are kept at hand: over an hour, 64 MB.
+/// The capacity of the cache in samples: over an hour of audio, 64 MB.
 const SAMPLES_MAX: usize = 32 * 1024 * 1024;
 
 impl Sounds {
@@ -40,8 +39,8 @@ impl Sounds {
         Sounds { cluster, known: Mutex::default(), loading: tokio::sync::Mutex::default() }
     }
 
-    /// Puts the samples into a tenant's plan; gives the files that have to be loaded first. A tenant's own sound comes before the one
-    /// that ships under its name; one that there is not is as good as an empty one.
+    /// Fills a tenant's media plan with cached samples, and returns the files that must be loaded first. A tenant's
+    /// prompt overrides the built-in one of the same name. A missing prompt plays as an empty one.
     pub(crate) fn put_into(&self, plan: &mut MediaPlan, state: &State, tenant: TenantId) -> Vec<File> {
         let mut to_load = Vec::new();
         for sound in plan.sounds_mut().filter(|sound| sound.name != NAME) {
@@ -71,13 +70,13 @@ impl Sounds {
     }
 }
 
-/// Loads those that ship before anybody waits for one.
+/// Loads the built-in prompts before any call needs them.
 pub(crate) async fn prepare(sounds: Arc<Sounds>) {
     let shipped = prompt::all_shipped().map(|(name, _)| File::Shipped(name.to_owned()));
     load(&sounds, shipped.collect()).await;
 }
 
-/// Loads and decodes files. One that can't be had is as good as an empty one.
+/// Loads and decodes files into the cache. A file that cannot be loaded plays as an empty one.
 pub(crate) async fn load(sounds: &Sounds, files: Vec<File>) {
     for file in files {
         let _loading = sounds.loading.lock().await;
@@ -91,7 +90,7 @@ pub(crate) async fn load(sounds: &Sounds, files: Vec<File>) {
             }
             File::Own(hash) => {
                 let bytes = sounds.cluster.file(*hash).await.unwrap_or_else(|error| {
-                    tracing::error!(%hash, %error, "a sound can't be read");
+                    tracing::error!(%hash, %error, "cannot read an audio file");
                     None
                 });
                 tokio::task::spawn_blocking(move || audio::of_wav(&bytes?).ok())
@@ -99,7 +98,7 @@ pub(crate) async fn load(sounds: &Sounds, files: Vec<File>) {
         };
         match decoded.await.ok().flatten() {
             Some(samples) => sounds.keep(file, samples.into()),
-            None => tracing::error!(?file, "there is no such sound, or it can't be played"),
+            None => tracing::error!(?file, "the prompt is missing or is not a playable WAV file"),
         }
     }
 }

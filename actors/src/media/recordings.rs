@@ -1,5 +1,5 @@
-//! What callers say to a voicemail, and calls that are recorded, until they are in the state. Each second of it is kept on this node's disk and on those of the other full
-//! nodes as it comes: what was said outlives the node that heard it.
+//! Spools voicemail and call recordings until they are committed to the replicated state. Each one-second piece is
+//! written to the disks of all full nodes as it arrives, so a recording survives the failure of the node that made it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::{self, OpenOptions};
@@ -21,53 +21,53 @@ use tokio::sync::oneshot;
 use crate::node::LocalNode;
 use crate::peers::messages::{Piece, Tell, decode, encode};
 
-/// See the module.
+/// This node's spool of recordings.
 pub(crate) struct Recordings {
     node: Arc<LocalNode>,
     jobs: SyncSender<Job>,
-    /// Of calls that this node has, by their names in media plans.
+    /// The recordings in progress on this node, by their IDs in media plans.
     open: Mutex<HashMap<u128, Open>>,
-    /// What callers are called, as they said it: for as long as their calls are here.
+    /// Callers' recorded names, kept in memory while their calls are on this node.
     names: Mutex<HashMap<u128, Vec<u8>>>,
-    /// What is on the disk.
+    /// The files in the spool directory.
     files: Mutex<BTreeMap<String, OnDisk>>,
 }
 
-/// A recording that goes on.
+/// A recording in progress.
 struct Open {
     tenant: TenantId,
     epoch: CallEpoch,
     taken: Taken,
     pieces: u32,
-    /// The call says that all was said.
+    /// The call has reported the end of the recording.
     is_over: bool,
 }
 
 struct OnDisk {
-    /// When it was written or looked at last.
+    /// The time of the last write or check.
     touched: Instant,
-    /// Nothing more is to come.
+    /// No more pieces will arrive.
     is_over: bool,
-    /// How often it was looked at in vain.
+    /// The number of checks that found pieces missing.
     looks: u32,
 }
 
-/// What the disk is to do, in this order.
+/// An operation for the disk thread, which runs them in order.
 enum Job {
     Write(String, Vec<u8>),
     Read(String, oneshot::Sender<io::Result<Vec<Piece>>>),
     Remove(String),
 }
 
-/// Jobs that wait for the disk.
+/// The capacity of the disk thread's queue.
 const JOBS_MAX: usize = 4_096;
-/// The last piece follows the end of a recording within this time.
+/// The time to wait for the last piece after a recording has ended.
 const LAST_PIECE: Duration = Duration::from_secs(2);
-/// Between two looks for recordings that nobody goes on with.
+/// The interval between scans for orphaned recordings.
 const LOOK: Duration = Duration::from_secs(2);
-/// A recording that grew within this time is not looked at.
+/// A scan skips recordings that grew within this time.
 const QUIET: Duration = Duration::from_secs(6);
-/// One with holes is looked at so often before it becomes a message all the same.
+/// A recording with missing pieces is committed as it is after this many checks.
 const LOOKS: u32 = 10;
 
 impl Recordings {
@@ -89,13 +89,13 @@ impl Recordings {
         })
     }
 
-    /// The next pieces of this name are of that.
+    /// Starts a recording: later pieces with this ID belong to `taken`.
     pub(crate) fn begin(&self, recording: u128, tenant: TenantId, epoch: CallEpoch, taken: Taken) {
         let open = Open { tenant, epoch, taken, pieces: 0, is_over: false };
         lock(&self.open).insert(recording, open);
     }
 
-    /// The next pieces of this name are what a caller is called.
+    /// Starts recording a caller's name under this ID.
     pub(crate) fn begin_name(&self, recording: u128) {
         lock(&self.names).insert(recording, Vec::new());
     }
@@ -104,7 +104,7 @@ impl Recordings {
         lock(&self.names).remove(&recording);
     }
 
-    /// Puts a caller's name into a plan that names it.
+    /// Fills in the caller's recorded name wherever the plan plays it.
     pub(crate) fn put_name_into(&self, plan: &mut MediaPlan, recording: u128) {
         let mut names = plan.sounds_mut().filter(|sound| sound.name == NAME).peekable();
         if names.peek().is_none() {
@@ -115,7 +115,7 @@ impl Recordings {
         names.for_each(|name| name.samples = Some(Arc::clone(&samples)));
     }
 
-    /// Takes a piece from the media session.
+    /// Handles a piece from the media session.
     pub(crate) fn heard(self: &Arc<Self>, recording: u128, sound: Vec<u8>, is_last: bool) {
         if let Some(name) = lock(&self.names).get_mut(&recording) {
             return name.extend(sound);
@@ -124,7 +124,7 @@ impl Recordings {
         let Some(open) = all.get_mut(&recording) else { return };
         let (tenant, taken, epoch, number) = (open.tenant, open.taken.clone(), open.epoch, open.pieces);
         open.pieces += 1;
-        // Else another node goes on with it.
+        // If the call has not ended the recording, another node continues it.
         let is_whole = is_last && open.is_over;
         if is_last {
             all.remove(&recording);
@@ -142,12 +142,12 @@ impl Recordings {
         }
     }
 
-    /// The call says that all of it was said.
+    /// Handles the call's report that the recording has ended.
     pub(crate) fn over(self: &Arc<Self>, recording: u128) {
         if let Some(open) = lock(&self.open).get_mut(&recording) {
             open.is_over = true;
         }
-        // Its media session may have ended before it could say the last of it.
+        // The media session may have closed before it delivered the last piece.
         let recordings = Arc::clone(self);
         tokio::spawn(async move {
             tokio::time::sleep(LAST_PIECE).await;
@@ -157,14 +157,14 @@ impl Recordings {
         });
     }
 
-    /// Keeps a piece on this node's disk.
+    /// Appends a piece to the spool on this node's disk.
     pub(crate) fn write(&self, piece: &Piece) {
         let name = name_of(piece);
         if !self.node.cluster.has_room() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
                 recording = name,
-                "a second of a recording is lost here: the disk is full"
+                "dropped a second of a recording on this node: the disk is full"
             );
         }
         let bytes = encode(piece);
@@ -173,23 +173,23 @@ impl Recordings {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
                 recording = name,
-                "a second of a recording is lost: the disk is too slow"
+                "dropped a second of a recording: the disk is too slow"
             );
         }
         let fresh = OnDisk { touched: Instant::now(), is_over: false, looks: 0 };
         lock(&self.files).entry(name).or_insert(fresh).touched = Instant::now();
     }
 
-    /// The message is in the state.
+    /// Deletes a recording from the spool.
     pub(crate) fn forget(&self, name: &str) {
         if lock(&self.files).remove(name).is_some()
             && self.jobs.try_send(Job::Remove(name.to_owned())).is_err()
         {
-            tracing::warn!(recording = name, "a recording that became a message is not removed yet");
+            tracing::warn!(recording = name, "cannot delete a spooled recording: the disk queue is full");
         }
     }
 
-    /// Makes it a message now.
+    /// Commits a finished recording without waiting for the next scan.
     fn finish(self: &Arc<Self>, name: String) {
         match lock(&self.files).get_mut(&name) {
             Some(on_disk) => on_disk.is_over = true,
@@ -199,7 +199,7 @@ impl Recordings {
         tokio::spawn(async move { recordings.keep(&name, true).await });
     }
 
-    /// Those that nobody has written for a while, each with whether nothing more is to come.
+    /// The recordings without a recent write, each with whether it is known to have ended.
     fn quiet(&self) -> Vec<(String, bool)> {
         let mut files = lock(&self.files);
         let quiet = files.iter_mut().filter(|(_, on_disk)| on_disk.touched.elapsed() > QUIET);
@@ -210,7 +210,7 @@ impl Recordings {
         quiet.map(looked_at).collect()
     }
 
-    /// Makes a message of a recording that is over. What can't be done now is tried again later.
+    /// Commits a recording that has ended. After a failure, a later scan retries.
     async fn keep(&self, name: &str, is_over: bool) {
         let (reply, read) = oneshot::channel();
         if self.jobs.try_send(Job::Read(name.to_owned(), reply)).is_err() {
@@ -219,11 +219,11 @@ impl Recordings {
         let pieces = match read.await {
             Ok(Ok(pieces)) => pieces,
             Ok(Err(error)) => {
-                return tracing::error!(recording = name, %error, "a recording can't be read");
+                return tracing::error!(recording = name, %error, "cannot read a spooled recording");
             }
             Err(_) => return,
         };
-        // Who has nothing, or nothing that makes a message, decides for himself alone.
+        // A node with no usable pieces deletes only its own copy; other nodes may have more.
         let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.forget(name) };
         let view = self.node.cluster.view();
         if !is_over && !recording::is_left(&view, &taken) {
@@ -231,14 +231,14 @@ impl Recordings {
         }
         if recording::is_outdated(&view, &taken) {
             lock(&self.files).remove(name);
-            return tracing::error!(recording = name, "a recording of long ago is left on the disk as it is");
+            return tracing::error!(recording = name, "recording too old to commit; its file stays on disk");
         }
         let sorted = pieces.into_iter().map(|piece| {
             let Piece { taken, epoch, number, sound, .. } = piece;
             ((epoch, number), recording::Piece { taken, sound })
         });
         let sorted: recording::Pieces = sorted.collect();
-        // Another node may have what is missing here, and comes first.
+        // Give a node that has the missing pieces time to commit the recording first.
         if !recording::is_complete(&sorted) && self.looked_at(name) < LOOKS {
             return;
         }
@@ -259,14 +259,14 @@ impl Recordings {
     }
 }
 
-/// Whether it is in the state, or can never be.
+/// Stores the WAV file and proposes the recording. Returns true if it is committed or can never be.
 async fn put(local: &LocalNode, tenant: TenantId, taken: Taken, said: &[u8]) -> bool {
     let id = taken.id().to_owned();
     let longest = said.get(..SECONDS_MAX * 8_000).unwrap_or(said);
     let sound = match local.cluster.keep_file(audio::wav_of(longest, taken.channels())).await {
         Ok(sound) => sound,
         Err(error) => {
-            tracing::warn!(id, %error, "a recording waits on this node's disk");
+            tracing::warn!(id, %error, "cannot store a recording's file; will retry");
             return false;
         }
     };
@@ -277,19 +277,19 @@ async fn put(local: &LocalNode, tenant: TenantId, taken: Taken, said: &[u8]) -> 
     match local.cluster.propose(principal, Some(key), command).await {
         Ok(committed) => {
             match committed.outcome {
-                Ok(_) => tracing::info!(id, "a recording is kept"),
+                Ok(_) => tracing::info!(id, "recording stored"),
                 Err(refusal @ (Refusal::NoTenant(_) | Refusal::NoSuch(_))) => {
-                    tracing::warn!(id, %refusal, "a recording is for nobody any more");
+                    tracing::warn!(id, %refusal, "discarding a recording whose owner was deleted");
                 }
                 Err(refusal) => {
-                    tracing::error!(id, %refusal, "a recording waits on this node's disk");
+                    tracing::error!(id, %refusal, "a recording was refused; will retry");
                     return false;
                 }
             }
             true
         }
         Err(error) => {
-            tracing::warn!(id, %error, "a recording waits on this node's disk");
+            tracing::warn!(id, %error, "cannot commit a recording; will retry");
             false
         }
     }
@@ -306,7 +306,7 @@ fn name_of(piece: &Piece) -> String {
     format!("{}-{}", piece.tenant, piece.taken.id())
 }
 
-/// Looks after what others, or a former process, left behind.
+/// The service that commits recordings left behind by other nodes, by a previous process or by a failed attempt.
 pub(crate) async fn serve(recordings: Arc<Recordings>) {
     loop {
         tokio::time::sleep(LOOK).await;
@@ -323,7 +323,7 @@ fn lock<T>(of: &Mutex<T>) -> MutexGuard<'_, T> {
     of.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-// ---- the disk --------------------------------------------------------------------------------------------------------
+// ---- disk thread ----
 
 fn work(directory: &Path, jobs: &Receiver<Job>) {
     while let Ok(job) = jobs.recv() {
@@ -332,15 +332,15 @@ fn work(directory: &Path, jobs: &Receiver<Job>) {
                 let file = OpenOptions::new().create(true).append(true).open(directory.join(&name));
                 if let Err(error) = file.and_then(|mut file| file.write_all(&bytes)) {
                     metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
-                    tracing::error!(recording = name, %error, "a second of a recording is lost here");
+                    tracing::error!(recording = name, %error, "cannot write a second of a recording");
                 }
             }
-            // Who asked may be gone.
+            // The requester may be gone.
             Job::Read(name, reply) => drop(reply.send(read(&directory.join(name)))),
             Job::Remove(name) => {
                 let removed = fs::remove_file(directory.join(&name));
                 if let Err(error) = removed.or_else(|error| none_is_fine(error, ())) {
-                    tracing::warn!(recording = name, %error, "a recording can't be removed");
+                    tracing::warn!(recording = name, %error, "cannot delete a spooled recording");
                 }
             }
         }
@@ -351,7 +351,7 @@ fn none_is_fine<T>(error: io::Error, none: T) -> io::Result<T> {
     if error.kind() == ErrorKind::NotFound { Ok(none) } else { Err(error) }
 }
 
-/// Pieces up to the first that a crash cut.
+/// Reads the pieces of a file, up to the first one that a crash truncated.
 fn read(path: &Path) -> io::Result<Vec<Piece>> {
     let bytes = fs::read(path).or_else(|error| none_is_fine(error, Vec::new()))?;
     let (mut rest, mut pieces) = (&bytes[..], Vec::new());

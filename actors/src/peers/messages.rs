@@ -1,4 +1,4 @@
-//! What nodes say to each other about calls. Fields and variants are only added.
+//! The messages that nodes exchange about calls. For compatibility, fields and variants may only be added.
 
 use bytes::Bytes;
 use tandem_encoding::{Record, Rules};
@@ -8,59 +8,59 @@ use tandem_state::{BindingKey, CallEpoch, CallId, Cause, Flow, NodeEpoch, PhoneS
 
 use crate::sip::trace::{Found, Wanted};
 
-/// One-way messages, in order.
+/// One-way messages, delivered in order.
 #[derive(Debug, Clone, Record)]
 pub(crate) enum Tell {
-    /// To a flow node: send this to the phone.
+    /// Asks a flow node to send a SIP message to a phone.
     #[n(1)]
     Send {
-        /// By this flow of yours.
+        /// The receiving node's flow to the phone.
         #[n(1)]
         flow: Flow,
-        /// The whole message.
+        /// The complete SIP message.
         #[n(2)]
         bytes: Vec<u8>,
-        /// The sender's lease, if it has one.
+        /// The sender's lease epoch, if it has a lease.
         #[n(3)]
         under: Option<NodeEpoch>,
     },
-    /// To the owner of a call: this came from one of its phones.
+    /// Passes a SIP message from a phone to the owner of its call.
     #[n(2)]
     Received {
-        /// By this flow of mine.
+        /// The sender's flow on which the message arrived.
         #[n(1)]
         flow: Flow,
-        /// The whole message.
+        /// The complete SIP message.
         #[n(2)]
         bytes: Vec<u8>,
     },
-    /// To the owner of a call: a flow that it used is gone.
+    /// Notifies a call's owner that a flow it used has failed.
     #[n(3)]
     FlowLost {
-        /// This one.
+        /// The failed flow.
         #[n(1)]
         flow: Flow,
     },
-    /// To all full nodes: a second of a recording.
+    /// Replicates one second of a recording to all full nodes.
     #[n(4)]
     Recorded(#[n(1)] Piece),
-    /// To all full nodes: the recording of this name is a message now.
+    /// Notifies all full nodes that the named recording is committed, so that they delete their copies.
     #[n(5)]
     Kept(#[n(1)] String),
 }
 
-/// A second of a recording.
+/// One second of a recording.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Piece {
     #[n(1)]
     pub(crate) tenant: TenantId,
-    /// As far as it is known.
+    /// The recording's metadata, as far as it is known yet.
     #[n(2)]
     pub(crate) taken: Taken,
-    /// Of the call, while it was said.
+    /// The call's epoch when the piece was recorded.
     #[n(3)]
     pub(crate) epoch: CallEpoch,
-    /// Counted from 0 under each epoch.
+    /// The sequence number, which starts at 0 in each epoch.
     #[n(4)]
     pub(crate) number: u32,
     /// Mu-law, 8 kHz.
@@ -68,68 +68,68 @@ pub(crate) struct Piece {
     pub(crate) sound: Vec<u8>,
 }
 
-/// Requests with a response.
+/// Requests that expect a [`CallPeerResponse`].
 #[derive(Debug, Clone, Record)]
 pub(crate) enum Ask {
-    /// End a call that you own.
+    /// Ends a call that the receiver owns, as an administrator's hangup.
     #[n(1)]
     HangUp {
-        /// This one.
+        /// The call to end.
         #[n(1)]
         call: CallId,
     },
-    /// Say when these bindings, whose flows you hold, end exactly, and whether their phones answer.
+    /// Asks for the exact expiry and reachability of bindings whose flows the receiver holds.
     #[n(2)]
     PhoneStatus {
-        /// One page of a list at most.
+        /// At most one page of bindings.
         #[n(1)]
         bindings: Vec<(TenantId, String, BindingKey)>,
     },
-    /// End a call that you own, for this.
+    /// Ends a call that the receiver owns, with a given cause.
     #[n(3)]
     End {
-        /// This one.
+        /// The call to end.
         #[n(1)]
         call: CallId,
-        /// Why.
+        /// The cause for the CDR.
         #[n(2)]
         cause: Cause,
     },
-    /// Say which SIP messages of these you have seen.
+    /// Asks for the receiver's traced SIP messages.
     #[n(4)]
     Trace {
-        /// These.
+        /// The messages to return.
         #[n(1)]
         wanted: Wanted,
     },
 }
 
-/// Their responses.
+/// The response to a [`CallPeerRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) enum Told {
-    /// It is being done.
+    /// The request was accepted.
     #[n(1)]
     Done,
-    /// There is no such thing here.
+    /// The receiver does not have the call.
     #[n(2)]
     NotFound,
-    /// Not understood.
+    /// The receiver could not decode or accept the request.
     #[n(3)]
     Refused,
-    /// For each binding in order; `None` where it is not known here.
+    /// One status for each requested binding, in order; `None` for a binding that the receiver does not have.
     #[n(4)]
     PhoneStatus(#[n(1)] Vec<Option<PhoneStatus>>),
-    /// These messages.
+    /// The matching SIP messages.
     #[n(5)]
     Trace(#[n(1)] Found),
 }
 
-/// Bytes for the wire.
+/// Encodes a message for another node.
 pub(crate) fn encode<T: Record>(value: &T) -> Bytes {
     tandem_encoding::encode(value).into()
 }
 
-/// A value from another node, if it is one. What a later release added to it is skipped.
+/// Decodes a message from another node, skipping fields that a later release added.
 pub(crate) fn decode<T: Record>(bytes: &[u8]) -> Option<T> {
     tandem_encoding::decode_skipping(bytes, Rules(NEWEST_APPLY_VERSION)).ok()
 }

@@ -1,4 +1,5 @@
-//! Desk phones whose settings have changed: each node tells those that it reaches. What is told is in [`tandem_switching::presence::check_sync`].
+//! Sends a check-sync NOTIFY to provisioned phones whose settings have changed. Each node notifies the phones whose
+//! flows it holds. [`tandem_switching::presence::check_sync`] builds the request.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use tandem_switching::routing;
 use crate::node::random;
 use crate::sip::client::Client;
 
-/// A change is told so often, after these times: it goes over UDP, and nobody repeats it.
+/// The delay before each copy of the NOTIFY. It is sent without a transaction, so a lost datagram is not retransmitted.
 const TOLD: [Duration; 2] = [Duration::ZERO, Duration::from_secs(4)];
 
 pub(crate) fn follow(client: &Client, before: &Rows<Device>, now: &Rows<Device>) {
@@ -33,7 +34,7 @@ fn tell(client: &Client, phone: &check_sync::Outdated) {
         }
         let (sent_by, token) = (routing::sent_by(&view, flow), random());
         if let Some(notice) = check_sync::notice(binding, &sent_by, &client.product, token) {
-            // A phone that can't be reached fetches its settings when it starts.
+            // An unreachable phone fetches its settings when it next boots.
             let _ = client.sockets.send_here(flow, notice.bytes().clone());
         }
     }

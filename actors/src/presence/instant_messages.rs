@@ -1,4 +1,5 @@
-//! Texts for phones: each node gives them to those that it reaches. What is said is in [`tandem_switching::presence::instant_message`].
+//! Delivers stored instant messages as SIP MESSAGE. Each node serves the phones whose flows it holds.
+//! [`tandem_switching::presence::instant_message`] builds the request.
 
 use std::time::Duration;
 
@@ -12,21 +13,21 @@ use tandem_switching::presence::instant_message;
 
 use crate::sip::client::Client;
 
-/// Between two looks for texts that nobody fetched.
+/// The interval between scans for expired messages.
 const LOOK: Duration = Duration::from_secs(60);
-/// They are kept for a week.
+/// An undelivered message is kept for a week.
 const KEPT_MS: u64 = 7 * 24 * 3_600_000;
-/// That are removed by one entry of the log.
+/// The maximum number of messages that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
 
-/// The log has new ones.
+/// Delivers the messages that were just committed.
 pub(crate) fn follow(client: &Client, view: &State, before: &Rows<Text>, now: &Rows<Text>) {
     for (tenant, number) in instant_message::addressees(before, now) {
         give(client, view, tenant, &number);
     }
 }
 
-/// Gives an extension's phones what waits for them, as far as this node holds their flows.
+/// Sends an extension's pending messages to those of its phones whose flows this node holds.
 pub(crate) fn give(client: &Client, view: &State, tenant: TenantId, number: &str) {
     let known = client.env.known(view);
     let Some(under) = known.lease.epoch.filter(|_| known.lease.holds) else { return };
@@ -41,7 +42,8 @@ pub(crate) fn give(client: &Client, view: &State, tenant: TenantId, number: &str
     }
 }
 
-/// What a phone says to one. The first that takes it has it; one that takes no texts at all will not later.
+/// Handles the response to a MESSAGE. The message is deleted once any phone accepts it, or reports that it does not
+/// support it (405, 415, 501).
 pub(crate) fn answered(client: &Client, answer: &Message) {
     let is_done = answer.status().is_some_and(|status| matches!(status, 200..=299 | 405 | 415 | 501));
     let id =
@@ -52,7 +54,7 @@ pub(crate) fn answered(client: &Client, answer: &Message) {
     client.node.remove::<Text>(rows.collect());
 }
 
-/// The leader removes those that nobody fetched.
+/// The service that removes expired messages. Only the leader acts.
 pub(crate) async fn serve(client: Client) {
     loop {
         tokio::time::sleep(LOOK).await;

@@ -1,4 +1,5 @@
-//! Message lamps: each node tells the phones that it reaches. What is told is in [`tandem_switching::presence::mwi`].
+//! MWI (message waiting indication). Each node notifies the phones whose flows it holds.
+//! [`tandem_switching::presence::mwi`] builds the NOTIFY.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,9 +15,9 @@ use crate::node::random;
 use crate::presence::instant_messages;
 use crate::sip::client::Client;
 
-/// A change is told so often, after these times: it goes over UDP, and nobody repeats it.
+/// The delay before each copy of the NOTIFY. It is sent without a transaction, so a lost datagram is not retransmitted.
 const TOLD: [Duration; 3] = [Duration::ZERO, Duration::from_secs(2), Duration::from_secs(8)];
-/// A phone hears that it is registered before it hears of messages.
+/// Lets the 200 OK for the REGISTER reach the phone before the NOTIFY.
 const AFTER_REGISTRATION: Duration = Duration::from_millis(200);
 
 pub(crate) struct Mwi {
@@ -30,12 +31,12 @@ impl Mwi {
     }
 }
 
-/// The phones that this node has told of messages: their lamps may be on. A phone that was away when its messages were deleted hears so
-/// when it is back.
+/// The phones whose MWI this node has turned on. If a phone is offline when its messages are deleted, it is notified
+/// when it registers again.
 #[derive(Default)]
 struct Lit(Mutex<HashSet<BindingId>>);
 
-/// So many are remembered.
+/// The maximum number of phones remembered.
 const LIT_MAX: usize = 100_000;
 
 impl Lit {
@@ -51,7 +52,7 @@ impl Lit {
     }
 }
 
-/// Tells the phones of those whose messages have changed.
+/// Notifies the phones of each mailbox whose messages have changed.
 pub(crate) fn follow(mwi: &Arc<Mwi>, before: &Rows<Message>, now: &Rows<Message>) {
     for (tenant, number) in mwi::changed(before, now) {
         let mwi = Arc::clone(mwi);
@@ -65,8 +66,8 @@ pub(crate) fn follow(mwi: &Arc<Mwi>, before: &Rows<Message>, now: &Rows<Message>
     }
 }
 
-/// A phone has registered: it is told if there are messages, or were, and gets its texts. Of one that is new here nobody knows what it
-/// shows, which matters only where there is voicemail.
+/// Handles a registration: sends MWI if the mailbox has or had messages, and delivers pending instant messages. The MWI
+/// state of a phone that is new to this node is unknown, so it is notified if its tenant has any voicemail.
 pub(crate) fn registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
     let view = mwi.client.node.cluster.view();
     let has_texts = !instant_message::waiting(&view, id.tenant, &id.number).is_empty();
@@ -85,7 +86,7 @@ pub(crate) fn registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
     });
 }
 
-/// Each phone is told by the node that holds its flow.
+/// Sends the NOTIFY if this node holds the phone's flow.
 fn tell(mwi: &Mwi, view: &State, binding: &Binding) {
     let flow = &binding.spec.flow;
     if view.holder_of(flow) != mwi.client.node.id || !mwi.client.node.lease.holds() {
@@ -94,7 +95,7 @@ fn tell(mwi: &Mwi, view: &State, binding: &Binding) {
     let (sent_by, token) = (routing::sent_by(view, flow), random());
     if let Some(notice) = mwi::notice(view, binding, &sent_by, &mwi.client.product, token) {
         mwi.lit.told(BindingId::of(binding), mwi::is_needed(view, binding.spec.tenant, &binding.spec.number));
-        // A phone that can't be reached is told when it registers.
+        // An unreachable phone is notified when it registers.
         let _ = mwi.client.sockets.send_here(flow, notice.bytes().clone());
     }
 }

@@ -1,4 +1,4 @@
-//! Phones that show what others do. What is told is in [`tandem_switching::presence::blf`].
+//! BLF subscriptions. [`tandem_switching::presence::blf`] builds the NOTIFY.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,15 +21,15 @@ pub(crate) struct Watches {
 #[derive(Default)]
 struct Told {
     busy: Busy,
-    /// The tenant of each subscription that this node has told of something, and the last CSeq number there.
+    /// The tenant and last CSeq of each subscription that this node has notified.
     last: HashMap<String, (TenantId, u32)>,
 }
 
-/// Between two looks for subscriptions that are over.
+/// The interval between scans for expired subscriptions.
 const LOOK: Duration = Duration::from_secs(10);
-/// That are removed by one entry of the log.
+/// The maximum number of subscriptions that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
-/// A phone hears that it has subscribed before it hears of anybody.
+/// Lets the response to the SUBSCRIBE reach the phone before the first NOTIFY.
 const AFTER_ANSWER: Duration = Duration::from_millis(50);
 
 impl Watches {
@@ -42,7 +42,7 @@ impl Watches {
     }
 }
 
-/// The log has moved on: whoever watches somebody who does something else now is told.
+/// Notifies the subscribers of each extension whose state has changed in this view.
 pub(crate) fn follow(watches: &Watches, view: &Arc<State>) {
     for (tenant, id) in watches.with(|told| told.busy.follow(view)) {
         view.find::<Watch>(tenant, &id)
@@ -51,7 +51,7 @@ pub(crate) fn follow(watches: &Watches, view: &Arc<State>) {
     }
 }
 
-/// A phone has subscribed, or asked for more.
+/// Sends the NOTIFY that follows a new or refreshed subscription.
 pub(crate) fn subscribed(watches: &Arc<Watches>, tenant: TenantId, watch: Watch, flow: Flow) {
     let watches = Arc::clone(watches);
     tokio::spawn(async move {
@@ -68,7 +68,7 @@ fn tell(watches: &Watches, view: &State, tenant: TenantId, watch: &Watch, asked_
         return;
     }
     let notice = watches.with(|told| {
-        // Another node may have told it before: numbers rise with the time.
+        // Another node may have sent earlier NOTIFYs, so the CSeq is derived from the time to keep it increasing.
         let by_time = u32::try_from(known.now.cluster.since_ms(watch.since) / 10).unwrap_or(u32::MAX / 2);
         let cseq = told.last.get(&watch.id).map_or(1, |(_, last)| last + 1).max(by_time + 1);
         let word = Word { tenant, watch, asked_by, cseq };
@@ -81,7 +81,7 @@ fn tell(watches: &Watches, view: &State, tenant: TenantId, watch: &Watch, asked_
     }
 }
 
-/// What a phone says to a NOTIFY. One that knows nothing of it wants no more (RFC 6665 section 4.2.2).
+/// Handles the response to a NOTIFY. Certain failures end the subscription (RFC 6665 section 4.2.2).
 pub(crate) fn answered(watches: &Arc<Watches>, answer: &Message) {
     let is_final = answer
         .status()
@@ -95,7 +95,7 @@ pub(crate) fn answered(watches: &Arc<Watches>, answer: &Message) {
     }
 }
 
-/// The leader removes those that are over.
+/// The service that removes expired subscriptions. Only the leader proposes the removal.
 pub(crate) async fn serve(watches: Arc<Watches>) {
     loop {
         tokio::time::sleep(LOOK).await;

@@ -1,28 +1,29 @@
-//! The OPTIONS that are out: which binding each one asks about. Bounded at once and by time; past that phones are asked later.
+//! The pending OPTIONS pings to phones, and the binding that each one checks. The table is bounded in size and age;
+//! when it is full, pings are postponed.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tandem_switching::registrar::registration::BindingId;
 
-/// Questions of the last [`KEPT_MS`] at most: about 4,000 a second, three times what 100,000 phones need.
+/// The maximum number of pings within [`TIMEOUT_MS`]: about 4,000 a second, three times what 100,000 phones need.
 const ASKED_MAX: usize = 32_768;
-/// An answer that comes later than this is no answer.
+/// A response that arrives later than this is ignored.
 const KEPT_MS: u64 = 8_000;
 
-/// See the module.
+/// The pending pings, by token.
 #[derive(Default)]
 pub(crate) struct Questions(Mutex<Asked>);
 
 #[derive(Default)]
 struct Asked {
     open: HashMap<u64, Arc<BindingId>>,
-    /// In the order in which they were asked, answered ones too.
+    /// The send time and token of each recent ping, oldest first, including answered ones.
     order: VecDeque<(u64, u64)>,
 }
 
 impl Questions {
-    /// Notes a question; false when there are too many.
+    /// Records a ping. Returns false if the table is full.
     pub(crate) fn begin(&self, now_ms: u64, token: u64, about: Arc<BindingId>) -> bool {
         let mut asked = self.asked();
         asked.forget_before(now_ms.saturating_sub(KEPT_MS));
@@ -34,17 +35,17 @@ impl Questions {
         true
     }
 
-    /// The binding that an answer is about, once.
+    /// Removes a pending ping and returns its binding.
     pub(crate) fn end(&self, token: u64) -> Option<Arc<BindingId>> {
         self.asked().open.remove(&token)
     }
 
-    /// How many are not answered yet.
+    /// The number of unanswered pings.
     pub(crate) fn len(&self) -> usize {
         self.asked().open.len()
     }
 
-    /// Each change is whole before the lock is let go.
+    /// A poisoned lock is safe to use: each change is complete before the lock is released.
     fn asked(&self) -> MutexGuard<'_, Asked> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

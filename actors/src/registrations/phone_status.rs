@@ -1,5 +1,5 @@
-//! When bindings end exactly, and whether their phones answer: the node that holds a binding's flow knows it, the log knows
-//! the one coarsely and the other not at all.
+//! Collects the exact expiry and reachability of bindings from their flow nodes. The Raft log has only a coarse expiry,
+//! and no reachability.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,10 +12,10 @@ use tokio::task::JoinSet;
 use crate::environment::Environment;
 use crate::peers::messages::{Ask, Told, decode, encode};
 
-/// A list is not held up longer by a node that is slow or gone.
+/// The longest time that a slow or failed node can delay a listing.
 const NODE_WAIT: Duration = Duration::from_millis(500);
 
-/// For each binding in order, its node's word; every node is asked once, all at the same time.
+/// Returns the status of each binding, in order. Each node gets one request, and the requests run concurrently.
 pub(crate) async fn phone_status(env: &Arc<Environment>, bindings: &[Binding]) -> Vec<Option<PhoneStatus>> {
     let mut all: Vec<Option<PhoneStatus>> = vec![None; bindings.len()];
     let mut asks = JoinSet::new();
@@ -51,7 +51,7 @@ async fn told(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> Vec<Optio
     let asked = env.node.cluster.call_peer(node, encode(&Ask::PhoneStatus { bindings }), NODE_WAIT).await;
     match asked.ok().and_then(|bytes| decode::<Told>(&bytes)) {
         Some(Told::PhoneStatus(statuses)) => statuses,
-        // An older release does not know the question.
+        // An older release does not know this request.
         Some(Told::Done | Told::NotFound | Told::Refused | Told::Trace(_)) | None => Vec::new(),
     }
 }

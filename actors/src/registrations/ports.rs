@@ -1,4 +1,4 @@
-//! Carries out the outputs of a binding's machine.
+//! Executes the outputs of a binding's machine.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -13,7 +13,7 @@ use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
 use crate::supervision::slot::Slot;
 
-/// A registration's way to the world.
+/// The handles through which a binding's machine acts.
 pub(crate) struct RegistrationPorts {
     pub(crate) registrations: Arc<Registrations>,
     pub(crate) id: Arc<BindingId>,
@@ -56,12 +56,12 @@ impl RegistrationPorts {
         RegistrationPorts { registrations, id, flow: Mutex::default() }
     }
 
-    /// The way to the phone.
+    /// The flow to the phone.
     pub(crate) fn flow(&self) -> Option<Flow> {
         self.flow.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The phone is reached by this flow from now on.
+    /// Sets the flow to the phone.
     pub(crate) fn reached_by(&self, flow: Option<&Flow>) {
         let mut present = self.flow.lock().unwrap_or_else(PoisonError::into_inner);
         self.registrations.connections.moved(&self.id, present.as_ref(), flow);
@@ -76,7 +76,7 @@ impl RegistrationPorts {
         });
     }
 
-    /// Not while this node may not act, nor while phones that come back need it more.
+    /// Sends an OPTIONS ping. Skips it if this node has no lease, or is overloaded by a registration storm.
     fn ask(&self, slot: &Arc<Slot<Registration>>) {
         match self.is_asked(Arc::clone(&self.id)) {
             true => metrics::counter!("tandem_qualify_asked_total").increment(1),

@@ -1,4 +1,5 @@
-//! The node's one [`Reception`], which all endpoint actors share, and the limit on REGISTERs in the Raft log.
+//! The node's one machine for out-of-dialog requests, which all endpoint actors share, and the limit on REGISTERs in
+//! the Raft log.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -20,15 +21,15 @@ impl Admission {
         Admission { reception: Mutex::new(Reception::new(terms, node.cluster.now())), node, turns }
     }
 
-    /// Lets reception do something; what it asks for then is to be carried out. Each change of it is whole, so a poisoned lock
-    /// still guards whole data.
+    /// Runs `act` on the machine and returns its outputs, which the caller must execute. A poisoned lock is safe to
+    /// use, because each change is atomic.
     pub(crate) fn receive<T>(&self, act: impl FnOnce(&mut Reception) -> T) -> (T, Vec<requests::Output>) {
         let mut reception = self.reception.lock().unwrap_or_else(PoisonError::into_inner);
         let done = act(&mut reception);
         (done, std::iter::from_fn(|| reception.poll_output()).collect())
     }
 
-    /// Whether registrations that need the log were sent away a moment ago.
+    /// Whether REGISTERs that need a Raft commit were recently refused because of overload.
     pub(crate) fn is_log_short(&self) -> bool {
         let now_ms = self.node.now().steady_ms;
         self.receive(|reception| reception.intake.is_short(now_ms)).0

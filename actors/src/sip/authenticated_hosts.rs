@@ -1,13 +1,13 @@
-//! Hosts of phones that have proved who they are: of what waits for the endpoints, most places are theirs.
+//! The source addresses of authenticated phones. Most of the endpoints' queue capacity is reserved for them.
 
 use std::collections::HashSet;
 use std::net::IpAddr;
 use std::sync::{PoisonError, RwLock};
 
-/// When there are more, all are forgotten: they are known again with their next proof.
+/// At this size the set is cleared. Each host is added again when it next authenticates.
 const MAX: usize = 200_000;
 
-/// See the module.
+/// The set of authenticated source addresses.
 #[derive(Default)]
 pub(crate) struct Hosts(RwLock<HashSet<IpAddr>>);
 

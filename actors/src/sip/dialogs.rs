@@ -1,4 +1,4 @@
-//! Who owns which dialog at this node: a message in a dialog finds its machine here, of whatever kind that is.
+//! Maps each dialog on this node to the machine that owns it, so that in-dialog messages reach a machine of any kind.
 
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -8,11 +8,11 @@ use tandem_switching::failover::authority::Asked;
 
 use crate::supervision::slot::{InboxFull, Slot};
 
-/// A machine that owns dialogs, whatever else it does.
+/// A machine of any kind that owns dialogs.
 pub(crate) trait Owner: Send + Sync {
-    /// Tells it what happened in a dialog.
+    /// Delivers an event of one of its dialogs.
     fn tell(&self, dialog: DialogId, event: Event) -> Result<(), InboxFull>;
-    /// Whether this request of a dialog may not leave now.
+    /// Whether this in-dialog request must not be sent now.
     fn holds_back(&self, asked: &Asked) -> bool;
 }
 
@@ -26,7 +26,7 @@ impl<M: OwnsDialogs> Owner for Slot<M> {
     }
 }
 
-/// See the module.
+/// The owner of each dialog.
 #[derive(Default)]
 pub(crate) struct Dialogs(RwLock<HashMap<DialogId, Arc<dyn Owner>>>);
 
@@ -44,7 +44,7 @@ impl Dialogs {
         self.0.read().unwrap_or_else(PoisonError::into_inner).get(&dialog).cloned()
     }
 
-    /// A machine is done with a dialog; one that has taken its place keeps it.
+    /// Removes a dialog, unless a newer machine has taken it over.
     pub(crate) fn forget<M: OwnsDialogs>(&self, dialog: DialogId, owner: &Arc<Slot<M>>) {
         let mut owners = self.0.write().unwrap_or_else(PoisonError::into_inner);
         let is_its =

@@ -1,8 +1,9 @@
-//! An endpoint's actor: carries out what the machines of [`tandem_switching::endpoint`] and [`tandem_switching::requests`] ask.
+//! The endpoint actor, which executes the outputs of the machines in [`tandem_switching::endpoint`] and
+//! [`tandem_switching::requests`].
 //!
-//! Supervised by `Node`. When it dies, open transactions are lost (phones retransmit, calls hear of no answer in
-//! time) and nothing else: reception, calls, registrations and media live elsewhere. There is one for each core
-//! ([`crate::sip::mailboxes`]).
+//! `Node` supervises one for each core ([`crate::sip::mailboxes`]). A panic loses only the open transactions: phones
+//! retransmit, and calls see a timeout. Calls, registrations, media and the machine for out-of-dialog requests live
+//! elsewhere.
 
 use std::sync::Arc;
 
@@ -33,7 +34,7 @@ use crate::supervision::timer::Alarm;
 use crate::trunks::options_pings::Pings;
 use crate::trunks::registration::SignUps;
 
-/// Where an endpoint passes its outputs.
+/// The services that receive an endpoint's outputs.
 pub(crate) struct Dispatch {
     pub(crate) client: Client,
     pub(crate) admission: Arc<Admission>,
@@ -47,10 +48,10 @@ pub(crate) struct Dispatch {
 
 pub(crate) struct EndpointActor;
 
-/// What the actor holds.
+/// The state of an endpoint actor.
 pub(crate) struct Serving {
     dispatch: Arc<Dispatch>,
-    /// Which of the node's endpoints this is.
+    /// This endpoint's index on the node.
     nth: usize,
     endpoint: Endpoint,
     alarm: Alarm,
@@ -105,7 +106,7 @@ impl Serving {
         }
     }
 
-    /// Its outputs wait to be carried out.
+    /// Feeds an input to the machine. The caller executes the outputs.
     fn input(&mut self, input: Input) {
         let view = self.dispatch.client.node.cluster.view();
         self.endpoint.handle_input(&self.dispatch.client.env.known(&view), input);
@@ -121,7 +122,7 @@ impl Serving {
             Output::PassOn { owner, flow, message } => {
                 let tell = Tell::Received { flow, bytes: message.bytes().to_vec() };
                 if let Err(error) = self.dispatch.client.node.cluster.tell_peer(owner, encode(&tell)) {
-                    tracing::debug!(%error, %owner, "a message was not passed on to its call's owner");
+                    tracing::debug!(%error, %owner, "cannot relay a SIP message to the call's owner");
                 }
             }
             Output::Tell { dialog, event } => self.tell(dialog, event),
@@ -168,7 +169,7 @@ impl Serving {
         }
     }
 
-    // ---- reception ----
+    // ---- out-of-dialog requests ----
 
     fn receive(&mut self, request: Request) {
         let view = self.dispatch.client.node.cluster.view();
@@ -208,7 +209,7 @@ impl Serving {
     fn begin(&mut self, new: NewCall) {
         tracing::info!(
             call = %new.id, tenant = %new.user.tenant, from = %new.user.party.number,
-            to = %new.route.to.number, targets = new.route.targets.len(), "call"
+            to = %new.route.to.number, targets = new.route.targets.len(), "new call"
         );
         self.dispatch.client.sockets.proved(&new.request.flow);
         let session = self.dispatch.calls.media.engine.open(new.ends()).ok();
@@ -234,10 +235,11 @@ impl Serving {
         }
     }
 
-    /// Somebody takes a call that is up: he has a leg of it before it hears of him.
+    /// Adds a phone to an existing call, as in a pickup. The new leg's dialog is registered before the call is
+    /// notified.
     fn join(&mut self, joins: Joins) {
         let (dispatch, call) = (Arc::clone(&self.dispatch), joins.call);
-        tracing::info!(%call, by = %joins.user.party.number, "a call is taken by somebody else");
+        tracing::info!(%call, by = %joins.user.party.number, "another phone is picking up the call");
         let member = dispatch.calls.registry.get(&call);
         let media = member.as_ref().and_then(|member| open_end(&member.ports.media));
         let view = dispatch.client.node.cluster.view();
@@ -271,6 +273,6 @@ fn tell_refused(command: &Command) {
     }
 }
 
-/// Transaction timers of all endpoints are served together, at multiples of this. Most of them only forget a transaction; the shortest
-/// (T1) is 25 times as long.
+/// Transaction timers are rounded up to multiples of this, so that all endpoints wake together. Most timers only delete
+/// a transaction, and the shortest (T1) is 25 times as long.
 const TIMER_GRAIN_MS: u64 = 20;

@@ -1,4 +1,4 @@
-//! Flows (the cluster's word) and paths (the transport's word) are the same way to a phone.
+//! Converts between the two types for a route to a phone: the replicated `Flow` and the transport layer's `Path`.
 
 use tandem_state::{Flow, NodeId};
 use tandem_switching::endpoint::transport::{in_log, in_sip};

@@ -1,5 +1,6 @@
-//! Authority, asked last: what a node says for its calls leaves only while it holds its lease, of requests only what no later
-//! ownership has outdated, and none of a call that is being handed over. The rules are [`tandem_switching::failover::authority`].
+//! Fencing, checked just before a message is sent. A node signals for its calls only while it holds its lease. It sends
+//! no request that a later owner has superseded, and none for a call that is being handed over. The rules are in
+//! [`tandem_switching::failover::authority`].
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use tandem_transport::sip::{Gate, Path};
 
 use crate::sip::dialogs::Dialogs;
 
-/// Asks this node's lease, its view of the log, and its calls.
+/// Checks outgoing messages against this node's lease, its view of the Raft log and its calls.
 pub(crate) struct Authority {
     lease: Lease,
     cluster: Cluster,

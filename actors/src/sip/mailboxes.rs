@@ -1,4 +1,5 @@
-//! The endpoints of this node, one for each core: all messages with one Call-ID, and so of one dialog, meet at one of them.
+//! The mailboxes of this node's endpoints, one for each core. Messages are sharded by Call-ID, so a dialog stays on one
+//! endpoint.
 
 use std::hash::{BuildHasher, RandomState};
 use std::num::NonZero;
@@ -9,19 +10,19 @@ use ractor::ActorRef;
 use tandem_state::Flow;
 use tandem_switching::endpoint::Input;
 
-/// Messages that wait for all of them at most; more are dropped like packets on a full link.
+/// The capacity of all mailboxes together. Further messages are dropped, like packets on a congested link.
 const WAITING_MAX: u64 = 20_000;
-/// Of these, messages from hosts where no phone has proved who it is.
+/// The queue depth above which messages from unauthenticated sources are dropped.
 const STRANGERS_MAX: u64 = 5_000;
 
-/// See the module.
+/// The handles of all endpoint actors.
 pub(crate) struct Endpoints {
     doors: Vec<Door>,
-    /// Strangers can't choose Call-IDs that all meet at one endpoint.
+    /// Randomly keyed, so that an attacker cannot choose Call-IDs that overload one endpoint.
     hasher: RandomState,
 }
 
-/// The way to one of them.
+/// One endpoint's actor and queue depth.
 #[derive(Default)]
 struct Door {
     actor: RwLock<Option<ActorRef<Order>>>,
@@ -38,26 +39,27 @@ impl Endpoints {
         self.doors.len()
     }
 
-    /// An endpoint begins; what waited for its predecessor is lost.
+    /// Registers a started endpoint. Messages that were queued for its predecessor are lost.
     pub(crate) fn begins(&self, nth: usize, actor: ActorRef<Order>) {
         let Some(door) = self.doors.get(nth) else { return };
         door.waiting.store(0, Ordering::Relaxed);
         *door.actor.write().unwrap_or_else(PoisonError::into_inner) = Some(actor);
     }
 
-    /// A message that waited is being looked at.
+    /// Records that an endpoint took a SIP message from its queue.
     pub(crate) fn taken(&self, nth: usize) {
         if let Some(door) = self.doors.get(nth) {
             door.waiting.fetch_sub(1, Ordering::Relaxed);
         }
     }
 
-    /// Messages that wait.
+    /// The number of queued SIP messages.
     pub(crate) fn waiting(&self) -> u64 {
         self.doors.iter().map(|door| door.waiting.load(Ordering::Relaxed)).sum()
     }
 
-    /// Tells those that this is for. Between an endpoint's death and its successor that is lost, as on a lossy network.
+    /// Sends an input to the endpoint for its Call-ID, or to all endpoints if it has none. An input for an endpoint
+    /// that is restarting is lost, as on a lossy network.
     pub(crate) fn tell(&self, input: Input) {
         match input.call_id().map(|call_id| self.door(call_id)) {
             Some(door) => door.cast(Order::Input(input)),
@@ -65,7 +67,7 @@ impl Endpoints {
         }
     }
 
-    /// Hands on a message from the wire; past the bound it is dropped. Who `is_known` finds a place where strangers have none any more.
+    /// Queues a received SIP message, or drops it if the queue is full. Authenticated sources have a higher limit.
     pub(crate) fn receive(&self, input: Input, is_known: bool) {
         let door = self.door(input.call_id().unwrap_or_default());
         let places = if is_known { WAITING_MAX } else { STRANGERS_MAX };
@@ -84,7 +86,7 @@ impl Endpoints {
 
     #[expect(
         clippy::indexing_slicing,
-        reason = "a remainder is below the length, and there is one door at least"
+        reason = "the index is a remainder of the length, which is at least 1"
     )]
     fn door(&self, call_id: &str) -> &Door {
         &self.doors[self.hasher.hash_one(call_id) as usize % self.doors.len()]
@@ -99,11 +101,11 @@ impl Door {
     }
 }
 
-/// What an endpoint is told.
+/// A message to an endpoint actor.
 pub(crate) enum Order {
-    /// A message came; it counts among those that wait.
+    /// A received SIP message, which counts towards the queue limit.
     Message(Input),
-    /// Anything else for its machine.
+    /// Any other input for the machine.
     Input(Input),
     /// A connection of this node closed.
     Closed(Arc<Closed>),
@@ -111,8 +113,8 @@ pub(crate) enum Order {
     Timer,
 }
 
-/// A connection that closed. Its bindings hear of it once all endpoints have: a REGISTER that came before is not taken for a later
-/// one.
+/// A closed connection. Its bindings are notified only after every endpoint has seen this, so a REGISTER that arrived
+/// before the close is not mistaken for a later one.
 pub(crate) struct Closed {
     on_drop: Box<dyn Fn(&Flow) + Send + Sync>,
     pub(crate) flow: Flow,

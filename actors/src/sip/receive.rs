@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, mpsc};
 use crate::registrations::Registrations;
 use crate::sip::client::Client;
 
-/// Reads a message and hands it to its endpoint.
+/// Parses a message and queues it for its endpoint.
 pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
     let is_known = client.sockets.hosts.knows(flow.remote.ip());
     let input = match Message::parse(bytes.clone()) {
@@ -25,8 +25,8 @@ pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
     client.endpoints.receive(input, is_known);
 }
 
-/// Carries what the sockets receive to the endpoint, until they are closed. The receiver outlives a panic, so only
-/// the message that caused it is lost.
+/// Passes received messages to the endpoints until the sockets close. The receiver survives a panic, so only the
+/// message that caused it is lost.
 pub(crate) async fn pump(
     client: Client,
     registrations: Arc<Registrations>,

@@ -1,5 +1,5 @@
-//! Service addresses: the log says which of them this node holds. Its sockets at one are open before that is on an interface, and nothing
-//! is said from there before.
+//! Service addresses (floating IPs). The Raft log assigns them to nodes. This node opens its sockets on an address
+//! before the address is added to an interface, and sends from it only afterwards.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
@@ -11,32 +11,33 @@ use tokio::sync::watch;
 
 use crate::node::LocalNode;
 
-/// What a node has to do with service addresses.
+/// The service addresses of one node.
 #[derive(Debug, Clone, Default)]
 pub struct Service {
-    /// Its own, by its config.
+    /// The addresses in this node's own configuration.
     pub(crate) own: Vec<IpAddr>,
-    /// Those that are to be on its interface: for whoever puts them there.
+    /// The addresses that should be on the interface, for the task that adds them.
     pub wanted: watch::Sender<Vec<IpAddr>>,
-    /// Those that are there.
+    /// The addresses that are on the interface.
     pub(crate) ready: watch::Sender<Vec<IpAddr>>,
 }
 
 impl Service {
-    /// Of a node whose config names these.
+    /// For a node that is configured with these addresses.
     pub fn of(own: Vec<IpAddr>) -> Service {
         Service { own, ..Service::default() }
     }
 }
 
-/// An address is on the interface within this, or what is said from there is lost until it is.
+/// The time to wait for an address to appear on the interface. After that, messages sent from it are lost until it
+/// appears.
 const ARRIVES: Duration = Duration::from_millis(300);
-/// How often is looked whether it is there: what waits for it is the sound of calls.
+/// The interval between checks for the address. It is short because the audio of calls waits for it.
 const LOOK: Duration = Duration::from_millis(1);
-/// How often is looked whether the log has to hear that this node serves phones.
+/// The interval between checks whether `ServePhones` must be proposed.
 const AGAIN: Duration = Duration::from_millis(200);
 
-/// Makes the addresses at which this node listens those that the log gives it.
+/// Listens on exactly the service addresses that the Raft log assigns to this node.
 pub(crate) async fn follow(node: &LocalNode, transport: &SipTransport, service: &Service) {
     let view = node.cluster.view();
     let held = view.nodes.service_addresses.iter().filter(|(_, known)| known.holder == node.id);
@@ -44,13 +45,13 @@ pub(crate) async fn follow(node: &LocalNode, transport: &SipTransport, service: 
     if *service.wanted.borrow() == held {
         return;
     }
-    tracing::info!(?held, "service addresses of this node");
+    tracing::info!(?held, "the service addresses of this node changed");
     transport.hold(&held);
     service.wanted.send_replace(held.clone());
     let until = Instant::now() + ARRIVES;
     while !held.iter().all(|address| is_here(*address)) {
         if Instant::now() > until {
-            tracing::warn!(?held, "a service address is not on this machine yet");
+            tracing::warn!(?held, "a service address is not on an interface yet");
             break;
         }
         tokio::time::sleep(LOOK).await;
@@ -58,19 +59,19 @@ pub(crate) async fn follow(node: &LocalNode, transport: &SipTransport, service: 
     service.ready.send_replace(held);
 }
 
-/// Whether the kernel lets a socket have it.
+/// Whether a socket can bind to the address.
 pub(crate) fn is_here(address: IpAddr) -> bool {
     UdpSocket::bind(SocketAddr::new(address, 0)).is_ok()
 }
 
-/// Waits until this node can speak from an address, which the log may have given it a moment ago.
+/// Waits until this node can send from an address, which may have only just been assigned to it.
 pub(crate) async fn is_ready(service: &Service, address: IpAddr) -> bool {
     let mut ready = service.ready.subscribe();
     let there = ready.wait_for(|ready| ready.contains(&address));
     matches!(tokio::time::timeout(ARRIVES, there).await, Ok(Ok(_)))
 }
 
-/// Says under each lease that this node's sockets are open: it has its own addresses again then.
+/// Announces once per lease that this node's sockets are open, which returns its own service addresses to it.
 pub(crate) async fn serve(node: Arc<LocalNode>, service: Service) {
     let mut said = None;
     loop {
@@ -79,13 +80,13 @@ pub(crate) async fn serve(node: Arc<LocalNode>, service: Service) {
             let addresses = service.own.clone();
             match node.propose(Command::ServePhones { node_epoch, addresses }).await {
                 Some(Ok(_)) => said = epoch,
-                // Until the last node of an older release is gone.
+                // `NotInForce` lasts until the last node of an older release is upgraded.
                 Some(Err(Refusal::NotInForce { .. })) | None => {}
                 Some(Err(error @ Refusal::Taken { .. })) => {
-                    tracing::error!(%error, "this node has no service address: see [service] in its config");
+                    tracing::error!(%error, "cannot claim the service address; check [service] in the config");
                     said = epoch;
                 }
-                Some(Err(error)) => tracing::debug!(%error, "the log does not take that phones are served"),
+                Some(Err(error)) => tracing::debug!(%error, "the announcement that SIP is served was refused"),
             }
         }
         tokio::time::sleep(AGAIN).await;

@@ -56,25 +56,25 @@ impl Sockets {
         if is_served { &self.here } else { &self.here_unserved }
     }
 
-    /// Sends a message by the node that holds its flow.
+    /// Sends a message through the node that holds its flow.
     pub(crate) fn send(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
         let holder = self.node.cluster.view().holder_of(flow);
         if holder == self.node.id {
             return self.send_here(flow, bytes);
         }
         if !self.node.lease.holds() && !may_be_said_without(&bytes) {
-            // That node would ask for its own lease alone.
+            // The flow node would check only its own lease, so fence here.
             metrics::counter!("tandem_sip_fenced_total").increment(1);
             return Ok(());
         }
         let tell = Tell::Send { flow: flow.clone(), bytes: bytes.to_vec(), under: self.node.lease.epoch() };
         self.node.cluster.tell_peer(holder, encode(&tell)).map_err(|error| {
-            tracing::debug!(%error, node = %holder, "a message for a flow was not passed on");
+            tracing::debug!(%error, node = %holder, "cannot relay a SIP message to its flow node");
             SendFailed
         })
     }
 
-    /// The phone at the far end of this flow has proved who it is.
+    /// Marks the remote side of this flow as authenticated.
     pub(crate) fn proved(&self, flow: &Flow) {
         self.hosts.proved(flow.remote.ip());
         if flow.node == self.node.id {
@@ -82,7 +82,7 @@ impl Sockets {
         }
     }
 
-    /// Whether a flow leads through this node's sockets now.
+    /// Whether the flow currently uses this node's sockets.
     pub(crate) fn has(&self, flow: &Flow) -> bool {
         match self.node.cluster.view().nodes.service_addresses.contains_key(&flow.local.ip())
             && !flow.is_connection()
@@ -92,7 +92,7 @@ impl Sockets {
         }
     }
 
-    /// The flow of a path of this node. Datagrams to a service address are of the same flow whoever holds it.
+    /// The flow for a local path. UDP to a service address is the same flow whichever node holds the address.
     pub(crate) fn flow(&self, path: &Path) -> Flow {
         let is_own = path.transport != Transport::Udp || self.here.udp.contains(&path.local);
         let address = || {
@@ -101,26 +101,26 @@ impl Sockets {
         flow(if is_own { None } else { address() }.unwrap_or(self.node.id), path)
     }
 
-    /// Sends a message by a flow of this node.
+    /// Sends a message over a local flow.
     pub(crate) fn send_here(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
         let sent = self.transport.send(&path(flow), bytes.clone());
         if sent.is_ok() {
             self.trace.passed(self.node.cluster.now(), true, flow, &bytes);
         }
         if sent == Err(SendError::Fenced) {
-            // The far end is well: no transaction ends by it.
+            // The peer has not failed, so its transaction must not end.
             metrics::counter!("tandem_sip_fenced_total").increment(1);
             return Ok(());
         }
         sent.map_err(|error| {
-            tracing::debug!(%error, "a message was not sent");
+            tracing::debug!(%error, "cannot send a SIP message");
             metrics::counter!("tandem_sip_send_failures_total").increment(1);
             SendFailed
         })
     }
 
-    /// Ends a connection of this node whose bindings the log took for lost: its phone, to which it looks healthy, could not
-    /// be called by it until its next REGISTER, and now makes that at once.
+    /// Closes a local connection whose bindings the Raft log has marked as lost. The phone still considers it healthy,
+    /// and would be unreachable until its next REGISTER; closing it makes the phone register at once.
     pub(crate) fn close(&self, flow: &Flow) {
         if flow.node == self.node.id && flow.is_connection() {
             self.transport.close(&path(flow));
@@ -128,7 +128,7 @@ impl Sockets {
     }
 }
 
-/// A message that did not leave; its transaction hears of it.
+/// A message could not be sent. Its transaction is notified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the message was not sent")]
 pub(crate) struct SendFailed;

@@ -1,6 +1,8 @@
-//! Errands run here, each as a task of its own ([`tandem_switching::requests::task`]). One that panics ends alone; its phone asks again.
+//! Runs request tasks ([`tandem_switching::requests::task`]), each as a Tokio task. A panic ends only that task, and
+//! the phone retries.
 //!
-//! Registrations that need the log stand in line for it: `switching::intake` says who gets a place.
+//! REGISTERs that need a Raft commit are queued. The intake machine in `tandem_switching` decides which ones are
+//! admitted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +18,7 @@ use crate::registrations::phone_status::phone_status;
 use crate::sip::admission::Admission;
 use crate::sip::mailboxes::Endpoints;
 
-/// How long a node may take to apply what a quorum had acknowledged.
+/// The time allowed for this node to apply the entries that a quorum has committed.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Tasks {
@@ -28,13 +30,13 @@ pub(crate) struct Tasks {
     pub(crate) watches: Arc<Watches>,
 }
 
-/// Runs an errand to its end.
+/// Runs a task to completion.
 pub(crate) fn run(tasks: &Arc<Tasks>, mut errand: Box<dyn Errand>) {
     let tasks = Arc::clone(tasks);
     tokio::spawn(async move { drive(&tasks, &mut *errand).await });
 }
 
-/// Runs one that has a place in the line for the log.
+/// Runs an admitted REGISTER's task once a permit is free.
 pub(crate) fn enlist(tasks: &Arc<Tasks>, mut errand: Box<dyn Errand>) {
     let place = Place(Arc::clone(tasks));
     tokio::spawn(async move {
@@ -46,7 +48,7 @@ pub(crate) fn enlist(tasks: &Arc<Tasks>, mut errand: Box<dyn Errand>) {
     });
 }
 
-/// A place of one registration; given back when it is dropped, whatever became of it.
+/// One REGISTER's slot in the queue. It is released on drop, whatever the outcome.
 struct Place(Arc<Tasks>);
 
 impl Drop for Place {
@@ -56,7 +58,7 @@ impl Drop for Place {
     }
 }
 
-/// Brings the gauges of the line up to date.
+/// Updates the gauges of the REGISTER queue.
 #[expect(clippy::cast_precision_loss, reason = "gauges are floats; counts stay far below 2^52")]
 pub(crate) fn refresh_gauges(tasks: &Tasks) {
     let ((in_hand, rate, in_flight_max), _) = tasks.admission.receive(|reception| {

@@ -1,5 +1,5 @@
-//! The last SIP messages of this node, for who has to find out what a phone said. Memory is bounded, and proofs of passwords are masked
-//! when they are shown.
+//! The SIP trace: a bounded buffer of this node's recent messages, for troubleshooting. Digest responses and DTMF are
+//! masked on output.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::net::IpAddr;
@@ -17,63 +17,63 @@ use tokio::task::JoinSet;
 use crate::node::LocalNode;
 use crate::peers::messages::{Ask, Told, decode, encode};
 
-/// Octets of messages that are kept.
+/// The capacity of the buffer in bytes.
 const OCTETS_MAX: usize = 8 << 20;
-/// Calls whose legs are known together.
+/// The number of recent calls whose legs can be correlated.
 const CALLS_MAX: usize = 5_000;
-/// Messages of one node in one answer, the last ones.
+/// The maximum number of messages that one node returns. The newest are kept.
 const SHOWN_MAX: usize = 400;
-/// How long a node is waited for.
+/// The timeout for another node's response.
 const NODE_WAIT: Duration = Duration::from_secs(2);
 
-/// A message as it passed a node.
+/// A SIP message that a node sent or received.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Traced {
-    /// When.
+    /// The time when it was sent or received.
     #[n(1)]
     pub at: ClusterTime,
-    /// At which node.
+    /// The node that traced it.
     #[n(2)]
     pub node: NodeId,
-    /// It left the node.
+    /// True if the node sent it, false if it received it.
     #[n(3)]
     pub is_sent: bool,
-    /// By which way.
+    /// The flow that carried it.
     #[n(4)]
     pub flow: Flow,
-    /// The whole of it, without secrets.
+    /// The complete message, with secrets masked.
     #[n(5)]
     pub text: String,
 }
 
-/// What is looked for: messages of these, with all legs of their calls.
+/// Selects traced messages. A match on any field includes all legs of the same call.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Wanted {
     /// A call.
     #[n(1)]
     pub call: Option<CallId>,
-    /// Who calls, is called or registers.
+    /// The user part of the From or To URI.
     #[n(2)]
     pub number: Option<String>,
-    /// Where a phone is.
+    /// The remote address.
     #[n(3)]
     pub host: Option<IpAddr>,
-    /// Of these dialogs too.
+    /// SIP Call-IDs to include as well.
     #[n(4)]
     pub call_ids: Vec<String>,
 }
 
-/// What a node has of it.
+/// One node's result for a [`TraceFilter`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub(crate) struct Found {
     #[n(1)]
     messages: Vec<Traced>,
-    /// Dialogs that belong to it, for the other nodes.
+    /// The Call-IDs of the matching dialogs, for querying the other nodes.
     #[n(2)]
     call_ids: Vec<String>,
 }
 
-/// See the module.
+/// This node's trace buffer.
 #[derive(Default)]
 pub(crate) struct Trace(Mutex<Kept>);
 
@@ -103,7 +103,7 @@ impl Trace {
         }
     }
 
-    /// These dialogs are legs of one call.
+    /// Records that these dialogs are legs of one call.
     pub(crate) fn call(&self, id: CallId, dialogs: BTreeSet<DialogId>) {
         let mut kept = self.lock();
         if kept.calls.len() >= CALLS_MAX {
@@ -174,13 +174,13 @@ fn is_wanted(wanted: &Wanted, passed: &Passed, message: &Message) -> bool {
     by_number || wanted.host.is_some_and(|host| passed.flow.remote.ip() == host)
 }
 
-/// The dialogs of ours that a message names, whoever sent it.
+/// The local dialog IDs in a message's From and To tags.
 fn dialogs(message: &Message) -> Vec<DialogId> {
     let tags = [message.from().tag(), message.to().tag()];
     tags.into_iter().flatten().filter_map(DialogId::of_tag).collect()
 }
 
-/// Who has a proof can try passwords against it at home, and an INFO tells which key was pressed, maybe of a PIN.
+/// Masks Digest responses, which allow an offline password attack, and INFO bodies, whose DTMF may be part of a PIN.
 fn masked(text: &str) -> String {
     let text =
         match text.split_once("\r\n\r\n").filter(|(_, body)| text.starts_with("INFO ") && !body.is_empty()) {
@@ -196,7 +196,8 @@ fn masked(text: &str) -> String {
     })
 }
 
-/// What all nodes have of it, in the order of time. What belongs to a call is known where its owner is, so they are asked twice.
+/// Collects the matching messages from all nodes, in time order. Only a call's owner knows all its legs, so a second
+/// round queries the Call-IDs that the first round found.
 pub(crate) async fn trace(local: &Arc<LocalNode>, own: &Trace, mut wanted: Wanted) -> Vec<Traced> {
     let mut all = Vec::new();
     for _ in 0..2 {

@@ -1,4 +1,4 @@
-//! The handle by which a new machine gets its actor, and by which supervisors find all machines after a restart.
+//! The handle that starts an actor for a new machine, and that lets supervisors find all machines after a restart.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,10 +10,10 @@ use crate::node::LocalNode;
 use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::{Child, Children, Member};
 
-/// Panicking inputs kept on disk at most, so that a flood of them can't fill it.
+/// The maximum number of panicking inputs saved, so that a flood of them cannot fill the disk.
 const FIXTURES_MAX: u64 = 100;
 
-/// What both supervisors are told: start an actor for this machine.
+/// Asks `Tenants`, and then a `Tenant`, to start an actor for this machine.
 pub(crate) struct Adopt(pub(crate) Arc<dyn Child>);
 
 pub(crate) struct Supervision {
@@ -45,7 +45,7 @@ impl Supervision {
         *self.tenants.write().unwrap_or_else(PoisonError::into_inner) = Some(actor);
     }
 
-    /// Has a member of a registry given an actor.
+    /// Starts an actor for a member of a registry.
     pub(crate) fn adopt<P: Ports>(&self, member: Member<P>) {
         if let Some(tenants) = self.tenants.read().unwrap_or_else(PoisonError::into_inner).as_ref() {
             let _ = tenants.cast(Adopt(Arc::new(member)));
@@ -57,8 +57,8 @@ impl Supervision {
         self.registries.iter().flat_map(|registry| registry.all()).collect()
     }
 
-    /// Keeps a panicking input for the developers, as text; phones' credentials are not in it (they are answered by
-    /// the endpoint, before any machine).
+    /// Saves a panicking input as text, for debugging. It contains no credentials, because the endpoint authenticates a
+    /// request before any machine sees it.
     pub(crate) fn keep_fixture(&self, kind: &str, name: &str, poison: String) {
         let count = self.fixtures_kept.fetch_add(1, Ordering::Relaxed);
         if count >= FIXTURES_MAX {
@@ -69,8 +69,8 @@ impl Supervision {
         tokio::task::spawn_blocking(move || {
             let kept = std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&path, poison));
             match kept {
-                Ok(()) => tracing::error!(file = %path.display(), "the input of the panic was kept"),
-                Err(error) => tracing::error!(%error, "the input of the panic could not be kept"),
+                Ok(()) => tracing::error!(file = %path.display(), "saved the input that caused the panic"),
+                Err(error) => tracing::error!(%error, "cannot save the input that caused the panic"),
             }
         });
     }

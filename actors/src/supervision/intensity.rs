@@ -1,8 +1,8 @@
-//! How often a supervisor restarts a child before it gives up.
+//! Restart intensity: the number of restarts that a supervisor allows before it gives up.
 
 use std::collections::VecDeque;
 
-/// Restarts within a span of time.
+/// The restarts within a sliding window.
 #[derive(Debug, Clone)]
 pub(crate) struct Intensity {
     restarts_max: usize,
@@ -11,12 +11,12 @@ pub(crate) struct Intensity {
 }
 
 impl Intensity {
-    /// At most `restarts_max` within `span_ms`.
+    /// Allows at most `restarts_max` restarts within `span_ms`.
     pub(crate) fn new(restarts_max: usize, span_ms: u64) -> Self {
         Intensity { restarts_max, span_ms, recent_ms: VecDeque::new() }
     }
 
-    /// Counts a restart at `now_ms`; false when it is one too many.
+    /// Counts a restart at `now_ms`. Returns false if it exceeds the limit.
     pub(crate) fn allow(&mut self, now_ms: u64) -> bool {
         while self.recent_ms.front().is_some_and(|at| now_ms.saturating_sub(*at) >= self.span_ms) {
             self.recent_ms.pop_front();
@@ -38,6 +38,6 @@ mod tests {
         let mut intensity = Intensity::new(2, 1_000);
         assert!(intensity.allow(0) && intensity.allow(10));
         assert!(!intensity.allow(999));
-        assert!(intensity.allow(1_000), "the first is forgotten by now");
+        assert!(intensity.allow(1_000), "the first restart has left the window");
     }
 }

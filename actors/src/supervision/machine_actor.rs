@@ -1,7 +1,7 @@
-//! The shared loop: message to input, run the machine, save it, carry out its outputs.
+//! The loop that all machine actors share: take an input, run the machine, save it, execute its outputs.
 //!
-//! Supervised by a `Tenant`. When it dies, nothing is lost but the step it was in: the machine and the inbox live in
-//! its [`Slot`], from which a new actor goes on.
+//! A `Tenant` supervises each actor. A panic loses only the current step: the machine and its inbox live in a [`Slot`],
+//! from which a new actor resumes.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -14,25 +14,25 @@ use crate::supervision::registry::Member;
 use crate::supervision::slot::{Slot, Wake};
 use crate::supervision::timer::Alarm;
 
-/// What a kind of machine is at a node: how its outputs are carried out, and what its end means. Nothing in here waits: slow work
-/// is spawned, and its result comes back as an input.
+/// Connects one kind of machine to the node: executes its outputs and cleans up after it. No method may block. Slow
+/// work is spawned, and its result returns as an input.
 pub(crate) trait Ports: Send + Sync + Sized + 'static {
-    /// The machine.
+    /// The type of the machine.
     type Machine: Machine;
-    /// As a label in metrics.
+    /// The `kind` label in metrics.
     const KIND: &'static str;
 
-    /// The time on both clocks.
+    /// The current monotonic time and cluster time.
     fn now(&self) -> Now;
-    /// Whose machine it is.
+    /// The tenant that the machine belongs to.
     fn tenant(&self) -> TenantId;
-    /// Tells it from others of its kind, in logs.
+    /// Identifies the machine in logs.
     fn name(&self) -> String;
-    /// Carries out one output of the machine in `slot`.
+    /// Executes one output of the machine in `slot`.
     fn carry_out(&self, slot: &Arc<Slot<Self::Machine>>, output: <Self::Machine as Machine>::Output);
-    /// The machine is finished.
+    /// Called when the machine has finished.
     fn ended(member: &Member<Self>);
-    /// The machine panics again and again, and has no actor any more.
+    /// Called when the supervisor stops restarting the machine after repeated panics.
     fn given_up(member: &Member<Self>) {
         Self::ended(member);
     }
@@ -47,7 +47,7 @@ impl<P> MachineActor<P> {
     }
 }
 
-/// What the actor holds besides its slot: the ports and one timer.
+/// The state of a machine actor: its slot, its ports and one timer.
 pub(crate) struct Running<P: Ports> {
     slot: Arc<Slot<P::Machine>>,
     ports: Arc<P>,
@@ -96,7 +96,7 @@ impl<P: Ports> Actor for MachineActor<P> {
 }
 
 impl<P: Ports> Running<P> {
-    /// One step on a copy of the machine, which takes its place when the step is done. Only then is anything let out.
+    /// Runs one step on a copy of the machine, then saves the copy. Outputs are executed only after the save.
     fn step(&self, act: impl FnOnce(&mut P::Machine, Now)) {
         let mut machine = self.slot.machine();
         act(&mut machine, self.ports.now());

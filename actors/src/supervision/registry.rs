@@ -1,4 +1,4 @@
-//! The machines of a node, of every kind alike: found by what names them, and run by supervisors that know no kind.
+//! The registries of a node's machines. They find a machine by its ID, and hide its type from the supervisors.
 //!
 //! A new kind of machine needs its [`Ports`], and a [`Registry`] in `Supervision::registries`.
 
@@ -15,7 +15,7 @@ use tandem_switching::Machine;
 use crate::supervision::machine_actor::{MachineActor, Ports};
 use crate::supervision::slot::Slot;
 
-/// A machine with its way to the world.
+/// A machine's slot and ports.
 pub(crate) struct Member<P: Ports> {
     pub(crate) slot: Arc<Slot<P::Machine>>,
     pub(crate) ports: Arc<P>,
@@ -33,21 +33,21 @@ impl<P: Ports> Clone for Member<P> {
     }
 }
 
-/// A member to its supervisor, which does not ask what kind it is.
+/// A [`Member`] with its type erased, as its supervisor sees it.
 pub(crate) trait Child: Send + Sync {
-    /// Its supervisor is this tenant's.
+    /// The tenant whose supervisor runs it.
     fn tenant(&self) -> TenantId;
-    /// As a label.
+    /// The `kind` label in metrics.
     fn kind(&self) -> &'static str;
-    /// For logs, and for the name of a fixture.
+    /// Identifies it in logs and in fixture file names.
     fn name(&self) -> String;
-    /// Starts an actor that goes on from the machine's last finished step.
+    /// Starts an actor that resumes from the machine's last completed step.
     fn start(&self, supervisor: ActorCell) -> Starting<'_>;
-    /// The input whose step never finished, as text.
+    /// The input whose step panicked, as text.
     fn take_poison(&self) -> Option<String>;
-    /// Its machine is finished.
+    /// Called when the machine has finished.
     fn ended(&self);
-    /// Its machine panics again and again.
+    /// Called when the supervisor stops restarting the machine after repeated panics.
     fn given_up(&self);
 }
 
@@ -109,7 +109,7 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
         self.read().keys().cloned().collect()
     }
 
-    /// The first member of which `is_it` holds.
+    /// The first member that satisfies the predicate.
     pub(crate) fn find(&self, is_it: impl Fn(&Member<P>) -> bool) -> Option<Member<P>> {
         self.read().values().find(|member| is_it(member)).cloned()
     }
@@ -118,7 +118,8 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
         self.write().insert(id, member);
     }
 
-    /// The member of this name; where there is none, or a finished one, what `make` makes is it. True for a new one.
+    /// Returns the member with this ID, or inserts the result of `make` if it is missing or finished. The flag is true
+    /// for a new member.
     pub(crate) fn obtain(&self, id: &K, make: impl FnOnce() -> Member<P>) -> (Member<P>, bool) {
         let mut members = self.write();
         let present = members.get(id).filter(|member| !member.slot.with(P::Machine::is_finished));
@@ -130,19 +131,19 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
         (member, true)
     }
 
-    /// Whether this is the present machine of that name, and not a former one that is just ending.
+    /// Whether `slot` is the current machine for this ID, and not a previous one that is still stopping.
     pub(crate) fn is_present(&self, id: &K, slot: &Arc<Slot<P::Machine>>) -> bool {
         self.read().get(id).is_some_and(|member| Arc::ptr_eq(&member.slot, slot))
     }
 
-    /// Takes a machine out; one that has taken its place stays.
+    /// Removes a machine, unless a newer one has replaced it.
     pub(crate) fn remove(&self, id: &K, slot: &Arc<Slot<P::Machine>>) -> Option<Member<P>> {
         let mut members = self.write();
         members.get(id).filter(|member| Arc::ptr_eq(&member.slot, slot))?;
         members.remove(id)
     }
 
-    /// Registries are whole after a panic elsewhere: each change of them is one insert or remove.
+    /// A poisoned lock is safe to use: each change is a single insert or remove.
     fn read(&self) -> RwLockReadGuard<'_, HashMap<K, Member<P>>> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -152,13 +153,13 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
     }
 }
 
-/// A registry to whoever does not ask what kind it holds.
+/// A [`Registry`] with its type erased.
 pub(crate) trait Children: Send + Sync {
-    /// As a label.
+    /// The `kind` label in metrics.
     fn kind(&self) -> &'static str;
-    /// How many there are.
+    /// The number of machines.
     fn len(&self) -> usize;
-    /// All of them.
+    /// Every machine in the registry.
     fn all(&self) -> Vec<Arc<dyn Child>>;
 }
 

@@ -13,7 +13,8 @@ use crate::supervision::handle::Supervision;
 use crate::supervision::intensity::Intensity;
 use crate::supervision::tenants::Tenants;
 
-/// Restarts of the node's own children within a minute; past that the process ends, and systemd starts a clean one.
+/// The maximum number of restarts of the root's children within a minute. Above it the process exits, and systemd
+/// starts a new one.
 const RESTARTS_MAX: usize = 10;
 const SPAN_MS: u64 = 60_000;
 
@@ -27,9 +28,9 @@ pub(crate) struct Handles {
     pub(crate) calls: Arc<Calls>,
 }
 
-/// What the root is told.
+/// A message to the root actor.
 pub(crate) enum FromMedia {
-    /// By the media workers.
+    /// An event from the RTP workers.
     Event(Event),
 }
 
@@ -42,7 +43,7 @@ pub(crate) struct Tree {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
-    /// Which of them.
+    /// The endpoint with this index.
     Endpoint(usize),
     Follower,
     Media,
@@ -72,7 +73,7 @@ impl Actor for Node {
     ) -> Result<Tree, ActorProcessingErr> {
         let intensity = Intensity::new(RESTARTS_MAX, SPAN_MS);
         let mut tree = Tree { handles, children: Vec::new(), media: None, intensity };
-        // Tenants first: the follower finds bindings that want actors.
+        // Start `Tenants` first: the follower finds bindings that need actors.
         let endpoints = (0..tree.handles.dispatch.client.endpoints.len()).map(Kind::Endpoint);
         let kinds = std::iter::once(Kind::Tenants).chain(endpoints).chain([Kind::Media, Kind::Follower]);
         for kind in kinds.collect::<Vec<_>>() {
@@ -103,17 +104,17 @@ impl Actor for Node {
         let SupervisionEvent::ActorFailed(cell, error) = event else { return Ok(()) };
         let Some(at) = tree.children.iter().position(|(id, _)| *id == cell.get_id()) else { return Ok(()) };
         let (_, kind) = tree.children.swap_remove(at);
-        tracing::error!(kind = kind.name(), %error, "an actor panicked and starts again");
+        tracing::error!(kind = kind.name(), %error, "an actor panicked and will be restarted");
         metrics::counter!("tandem_actor_restarts_total", "kind" => kind.name()).increment(1);
         if !tree.intensity.allow(tree.handles.supervision.node.now().steady_ms) {
-            tracing::error!("too many panics: the node stops, to be started clean");
+            tracing::error!("too many panics: exiting so that the node is restarted");
             std::process::exit(EXIT_BROKEN);
         }
         tree.start(kind, myself.get_cell()).await
     }
 }
 
-/// The process's exit status when its supervision tree gave up.
+/// The exit status when the supervision tree gives up.
 const EXIT_BROKEN: i32 = 70;
 
 impl Tree {

@@ -31,7 +31,7 @@ struct Service {
 }
 
 enum Order {
-    /// Starts a service that has panicked so many times in a row.
+    /// Starts a service, given its number of consecutive panics.
     Start(Arc<Service>, u32),
     #[cfg(feature = "faults")]
     Panic(String),

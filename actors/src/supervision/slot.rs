@@ -1,8 +1,8 @@
-//! What outlives an actor: its inbox and the machine as it stood after the last finished step.
+//! The state that survives an actor: its inbox, and its machine as of the last completed step.
 //!
-//! A ractor mailbox is unbounded and dies with its actor. A [`Slot`] holds the bounded inbox and the machine instead;
-//! the actor's own mailbox only carries the word that there is something to do. When a step panics, the machine in the
-//! slot is the one from before it, the input in hand is the poison, and the rest of the inbox is intact.
+//! A ractor mailbox is unbounded and dies with its actor. A [`Slot`] holds a bounded inbox and the machine instead, and
+//! the mailbox carries only wake-ups. After a panic the slot has the machine from before the step, the input that
+//! caused the panic (the poison), and the rest of the inbox.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,13 +10,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use ractor::ActorRef;
 use tandem_switching::Machine;
 
-/// Inputs that wait for one machine at most; the next is refused.
+/// The capacity of a machine's inbox.
 pub(crate) const INBOX_MAX: usize = 256;
 
-/// The word that there is something to do.
+/// A wake-up for an actor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wake {
-    /// The inbox has something.
+    /// The inbox has an input.
     Inbox,
     /// The armed timer fired.
     Timer,
@@ -27,7 +27,7 @@ pub(crate) enum Wake {
 #[error("the inbox is full")]
 pub(crate) struct InboxFull;
 
-/// See the module.
+/// A machine and its inbox.
 pub(crate) struct Slot<M: Machine> {
     inbox: Mutex<VecDeque<M::Input>>,
     machine: Mutex<M>,
@@ -45,7 +45,7 @@ impl<M: Machine> Slot<M> {
         }
     }
 
-    /// Queues an input and wakes the actor; refused when [`INBOX_MAX`] wait already.
+    /// Queues an input and wakes the actor. Fails if the inbox already has [`INBOX_MAX`] inputs.
     pub(crate) fn send(&self, input: M::Input) -> Result<(), InboxFull> {
         {
             let mut inbox = lock(&self.inbox);
@@ -59,14 +59,14 @@ impl<M: Machine> Slot<M> {
         Ok(())
     }
 
-    /// Queues the answer to something that the machine asked for: never refused, as the machine waits for it, and
-    /// bounded by what it asked.
+    /// Queues the result of one of the machine's own effects. This ignores the limit: the machine waits for the result,
+    /// and the number of results is bounded by its effects.
     pub(crate) fn answer(&self, input: M::Input) {
         lock(&self.inbox).push_back(input);
         self.wake();
     }
 
-    /// Queues this in the place of all that waits, which it gives back.
+    /// Replaces the whole inbox with this input, and returns the previous contents.
     pub(crate) fn answer_instead(&self, input: M::Input) -> VecDeque<M::Input> {
         let instead = VecDeque::from([input]);
         let waited = std::mem::replace(&mut *lock(&self.inbox), instead);
@@ -74,7 +74,7 @@ impl<M: Machine> Slot<M> {
         waited
     }
 
-    /// Wakes the actor if there is one; if not, its successor looks at the inbox first thing.
+    /// Wakes the actor, if there is one. A new actor checks the inbox when it starts.
     pub(crate) fn wake(&self) {
         if let Some(actor) = lock(&self.actor).as_ref() {
             // A stopped actor needs no waking.
@@ -82,12 +82,12 @@ impl<M: Machine> Slot<M> {
         }
     }
 
-    /// The machine as it stood after its last finished step.
+    /// A copy of the machine as of its last completed step.
     pub(crate) fn machine(&self) -> M {
         lock(&self.machine).clone()
     }
 
-    /// Looks at the machine as it stood after its last finished step.
+    /// Reads the machine as of its last completed step.
     pub(crate) fn with<T>(&self, look: impl FnOnce(&M) -> T) -> T {
         look(&lock(&self.machine))
     }
@@ -97,19 +97,19 @@ impl<M: Machine> Slot<M> {
         *lock(&self.in_hand) = None;
     }
 
-    /// Takes the next input in hand.
+    /// Dequeues the next input, and remembers it until its step completes.
     pub(crate) fn next(&self) -> Option<M::Input> {
         let input = lock(&self.inbox).pop_front()?;
         *lock(&self.in_hand) = Some(input.clone());
         Some(input)
     }
 
-    /// The input whose step never finished.
+    /// The input whose step panicked.
     pub(crate) fn take_poison(&self) -> Option<M::Input> {
         lock(&self.in_hand).take()
     }
 
-    /// Nothing waits in the inbox.
+    /// Whether the inbox is empty.
     pub(crate) fn is_idle(&self) -> bool {
         lock(&self.inbox).is_empty()
     }
@@ -119,7 +119,7 @@ impl<M: Machine> Slot<M> {
     }
 }
 
-/// No step runs under these locks, so a poisoned one still guards whole data.
+/// No step runs under these locks, so a poisoned lock still guards consistent data.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

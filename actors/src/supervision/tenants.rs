@@ -1,7 +1,7 @@
-//! Supervisors of what belongs to tenants: `Tenants` -> `Tenant` -> calls, registrations and whatever else has a machine.
+//! The supervisors of tenants' machines: `Tenants` -> `Tenant` -> calls and registrations.
 //!
-//! Neither is on the path of a packet: they start, count and restart. A `Tenant` that dies takes its children's actors
-//! with it and nothing else: their machines live in slots, from which its successor starts them again.
+//! No packet passes through them; they only start, count and restart actors. If a `Tenant` fails, its children's actors
+//! stop too, and its replacement restarts them from their slots.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::supervision::handle::{Adopt, Supervision};
 use crate::supervision::intensity::Intensity;
 use crate::supervision::registry::Child;
 
-/// Restarts of one child within ten seconds.
+/// The maximum number of restarts of one child within ten seconds.
 const RESTARTS_MAX: usize = 5;
 const SPAN_MS: u64 = 10_000;
 
@@ -36,7 +36,7 @@ impl Actor for Tenants {
         supervision: Arc<Supervision>,
     ) -> Result<Self::State, ActorProcessingErr> {
         supervision.set_tenants(myself.clone());
-        // After a failure of this supervisor: everything that still has a machine.
+        // After a restart of this supervisor, start an actor for every existing machine.
         for child in supervision.all_children() {
             myself.cast(Adopt(child))?;
         }
@@ -71,7 +71,7 @@ impl Actor for Tenants {
     ) -> Result<(), ActorProcessingErr> {
         let gone = match event {
             SupervisionEvent::ActorFailed(cell, error) => {
-                tracing::error!(%error, "a tenant's supervisor failed and starts again");
+                tracing::error!(%error, "a tenant's supervisor failed and will be restarted");
                 metrics::counter!("tandem_actor_restarts_total", "kind" => "tenant").increment(1);
                 cell.get_id()
             }
@@ -149,15 +149,15 @@ impl TenantState {
         Ok(())
     }
 
-    /// The machine is finished.
+    /// Cleans up after a machine that has finished.
     fn ended(&mut self, cell: &ActorCell) {
         if let Some((child, _)) = self.children.remove(&cell.get_id()) {
             child.ended();
         }
     }
 
-    /// A step panicked: its input is dropped, counted and kept as a fixture, and a new actor goes on from before it. After too
-    /// many panics there is none.
+    /// Handles a panic: drops the input, saves it as a fixture, and starts a new actor from the previous step. Gives up
+    /// after too many panics.
     async fn failed(
         &mut self,
         myself: &ActorRef<Adopt>,
@@ -166,13 +166,13 @@ impl TenantState {
     ) -> Result<(), ActorProcessingErr> {
         let Some((child, mut intensity)) = self.children.remove(&cell.get_id()) else { return Ok(()) };
         let (kind, name) = (child.kind(), child.name());
-        tracing::error!(call = %name, kind, tenant = %self.tenant, %error, "an actor panicked and goes on from its last step");
+        tracing::error!(call = %name, kind, tenant = %self.tenant, %error, "an actor panicked");
         metrics::counter!("tandem_actor_restarts_total", "kind" => kind).increment(1);
         if let Some(poison) = child.take_poison() {
             self.supervision.keep_fixture(kind, &name, poison);
         }
         if !intensity.allow(self.supervision.node.now().steady_ms) {
-            tracing::error!(call = %name, kind, "too many panics: it is given up");
+            tracing::error!(call = %name, kind, "too many panics: giving up on the actor");
             metrics::counter!("tandem_actor_given_up_total").increment(1);
             child.given_up();
             return Ok(());

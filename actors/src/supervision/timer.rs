@@ -1,5 +1,5 @@
-//! An actor's one timer. It has no task of its own: each task that is spawned or aborted may wake a sleeping thread, and that costs more
-//! than most steps of a machine.
+//! An actor's single timer. It has no task of its own, because spawning or aborting a task may wake a sleeping thread,
+//! which costs more than most steps of a machine.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use tokio::time::Sleep;
 
-/// See the module. Deadlines are milliseconds of the steady clock. It may ring early, so its owner sets it again after each ring.
+/// A timer with a deadline in milliseconds of the monotonic clock. It may fire early, so its owner sets it again each
+/// time it fires.
 pub(crate) struct Alarm {
     bell: Waker,
     armed: Option<(u64, Pin<Box<Sleep>>)>,
@@ -23,12 +24,12 @@ impl<F: Fn()> Wake for Bell<F> {
 }
 
 impl Alarm {
-    /// `ring` runs on the runtime's timer, and must not wait.
+    /// `on_fire` runs on the runtime's timer and must not block.
     pub(crate) fn new(ring: impl Fn() + Send + Sync + 'static) -> Alarm {
         Alarm { bell: Arc::new(Bell(ring)).into(), armed: None }
     }
 
-    /// Rings at `deadline_ms`, and no longer at the time before.
+    /// Fires at `deadline_ms`, replacing any previous deadline.
     pub(crate) fn set(&mut self, now_ms: u64, deadline_ms: u64) {
         if self.deadline_ms() == Some(deadline_ms) {
             return;
@@ -41,12 +42,12 @@ impl Alarm {
         self.armed = Some((deadline_ms, sleep));
     }
 
-    /// Rings at `deadline_ms`, unless it rings sooner anyway.
+    /// Fires at `deadline_ms`, unless an earlier deadline is set.
     pub(crate) fn set_at_latest(&mut self, now_ms: u64, deadline_ms: u64) {
         self.set(now_ms, self.deadline_ms().map_or(deadline_ms, |armed_ms| armed_ms.min(deadline_ms)));
     }
 
-    /// It has rung, or is not wanted any more.
+    /// Cancels the timer, or resets it after it has fired.
     pub(crate) fn clear(&mut self) {
         self.armed = None;
     }
@@ -63,7 +64,7 @@ mod tests {
 
     use super::*;
 
-    /// When an alarm rings that was treated so, in milliseconds.
+    /// The times, in milliseconds, at which a timer fires after this setup.
     async fn rings(treat: impl FnOnce(&mut Alarm)) -> Vec<u128> {
         let (began, (ring, mut rung)) = (Instant::now(), mpsc::unbounded_channel());
         let mut alarm = Alarm::new(move || ring.send(()).unwrap());

@@ -54,60 +54,60 @@ use crate::trunks::options_pings::{self, Pings};
 use crate::trunks::registration::{self, SignUps};
 use crate::trunks::{dns, rate_decks};
 
-/// What a switch is started with.
+/// The configuration of the switch.
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// SIP over UDP listens here.
+    /// The listen addresses for SIP over UDP.
     pub udp: Vec<SocketAddr>,
-    /// SIP over TCP listens here.
+    /// The listen addresses for SIP over TCP.
     pub tcp: Vec<SocketAddr>,
-    /// SIP over TLS listens here.
+    /// The listen addresses for SIP over TLS.
     pub tls: Vec<SocketAddr>,
-    /// By which phones know this node there.
+    /// The server certificate for SIP over TLS.
     pub certificate: Certificate,
-    /// Addresses that outlive their nodes.
+    /// The floating service addresses, which move to another node on failure.
     pub service: Service,
-    /// RTP listens here.
+    /// The address that RTP sockets bind to.
     pub rtp_listen: IpAddr,
-    /// What phones are told to send RTP to.
+    /// The RTP address advertised in SDP.
     pub rtp_advertise: IpAddr,
-    /// RTP and RTCP ports.
+    /// The port range for RTP and RTCP.
     pub rtp_ports: RangeInclusive<u16>,
-    /// Threads that carry RTP.
+    /// The number of RTP worker threads.
     pub media_workers: usize,
-    /// An answered call without any media for this long is ended.
+    /// The media timeout: an answered call without any media for this long is ended.
     pub no_media: Duration,
-    /// Calls that this node takes at most.
+    /// The maximum number of concurrent calls on this node.
     pub calls_max: usize,
-    /// Connections of phones at most.
+    /// The maximum number of SIP connections.
     pub connections_max: usize,
-    /// Numbers that shape calls.
+    /// The timers and other settings of calls.
     pub settings: call::Settings,
-    /// Bounds of registrations.
+    /// The limits of the registrar.
     pub bounds: registrar::Bounds,
-    /// Inputs that made an actor panic are kept here.
+    /// The directory for inputs that made an actor panic.
     pub fixtures: PathBuf,
-    /// What callers say is kept here until it is a message.
+    /// The spool directory for recordings that are not committed yet.
     pub recordings: PathBuf,
-    /// 32 secret bytes, the same on all nodes: any node checks any node's nonces.
+    /// The secret key for Digest nonces. All nodes share it, so any node can verify any nonce.
     pub nonce_key: [u8; 32],
-    /// Another one: all nodes have the same certificate for browsers.
+    /// The secret from which every node derives the same DTLS certificate for WebRTC.
     pub browser_key: [u8; 32],
 }
 
-/// Why a switch did not start.
+/// The reason why the switch did not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// A SIP address can't be listened on.
+    /// A SIP socket could not be opened.
     #[error("cannot listen for SIP: {0}")]
     Sip(std::io::Error),
-    /// RTP can't be had.
+    /// The RTP workers could not start.
     #[error("cannot relay RTP: {0}")]
     Rtp(#[from] tandem_transport::rtp::StartError),
-    /// What callers say can't be kept.
-    #[error("the directory of recordings: {0}")]
+    /// The spool directory for recordings could not be opened.
+    #[error("cannot open the recordings directory: {0}")]
     Recordings(std::io::Error),
-    /// The supervision tree did not come up.
+    /// The supervision tree did not start.
     #[error("the supervision tree did not start: {0}")]
     Actors(#[from] ractor::SpawnErr),
 }
@@ -271,7 +271,7 @@ fn with<H: Clone, F>(handles: &H, serve: fn(H) -> F) -> impl Fn() -> F + use<H, 
 fn start_services(services: &Services, dispatch: &Dispatch) {
     let Client { node, env, sockets, .. } = &dispatch.client;
     let media = &dispatch.calls.media;
-    // A pause of this one would be taken for a freeze of the node, which is not billed.
+    // A back-off in this service would look like a freeze of the node, and frozen time is not billed.
     services.spawn_urgent("freeze-detection", with(node, crate::node::detect_freezes));
     let addresses = (node.clone(), sockets.service.clone());
     services.spawn(
@@ -292,7 +292,7 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
     services.spawn("prompts", with(&media.prompts, prompts::prepare));
 }
 
-/// The receiver outlives a panic, with the events that wait in it.
+/// Forwards media events to the root actor. The receiver and its queued events survive a panic.
 async fn forward(events: Arc<Mutex<mpsc::Receiver<Event>>>, root: ActorRef<FromMedia>) {
     let mut events = events.lock().await;
     while let Some(event) = events.recv().await {
@@ -300,7 +300,7 @@ async fn forward(events: Arc<Mutex<mpsc::Receiver<Event>>>, root: ActorRef<FromM
     }
 }
 
-/// Keys of encrypted sound are made by it, and no other process knows it.
+/// A random secret of this process, from which SRTP keys are derived.
 fn secret() -> Secret {
     let mut secret = Secret::default();
     getrandom::fill(&mut secret.0).expect("the kernel has randomness once the machine is up");

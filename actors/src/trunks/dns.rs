@@ -1,4 +1,5 @@
-//! Where the proxies of trunks listen. It is asked beforehand and again and again, so that no call waits for the DNS.
+//! The DNS cache for trunks' proxies. Names are resolved in advance and refreshed periodically, so no call waits for
+//! DNS.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,16 +14,16 @@ use tandem_transport::dns::{NameError, Names, Place, Wanted};
 
 use crate::node::{LocalNode, random};
 
-/// How often trunks are looked through for proxies that nobody asked for yet.
+/// The interval between scans for proxies that have not been resolved yet.
 const LOOK: Duration = Duration::from_secs(1);
-/// How often each is asked for again, by the settings that the machine has then.
+/// The interval at which each name is resolved again, with the machine's current resolver settings.
 const AGAIN: Duration = Duration::from_secs(30);
-/// A question that has no answer by then has none.
+/// The timeout of one lookup.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// So long an address where nobody took a call is tried after all others.
+/// After a failure, an address is tried last for this long.
 const AVOIDED: Duration = Duration::from_secs(60);
 
-/// What the DNS said last of each proxy, and what calls found there.
+/// The resolved addresses of each proxy, and the addresses that recently failed.
 #[derive(Default)]
 pub(crate) struct Hops {
     known: RwLock<BTreeMap<Wanted, Vec<Hop>>>,
@@ -30,7 +31,7 @@ pub(crate) struct Hops {
 }
 
 impl Hops {
-    /// In the order in which they are tried.
+    /// The proxy's addresses, in the order to try them.
     pub(crate) fn of(&self, proxy: &Proxy<'_>) -> Vec<Hop> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         known.get(&wanted(proxy)).cloned().unwrap_or_default()
@@ -44,7 +45,7 @@ impl Hops {
         let former =
             self.known.write().unwrap_or_else(PoisonError::into_inner).insert(of.clone(), hops.clone());
         if former.is_none() {
-            tracing::info!(host = of.host, first = ?hops.first().map(|hop| hop.address), "a trunk's proxy is found");
+            tracing::info!(host = of.host, first = ?hops.first().map(|hop| hop.address), "resolved a trunk's proxy");
         }
     }
 
@@ -56,11 +57,11 @@ impl Hops {
         }
     }
 
-    /// It answers again.
+    /// Clears the failure of an address that responds again.
     pub(crate) fn forgive(&self, address: SocketAddr) {
         let mut avoided = self.avoided.write().unwrap_or_else(PoisonError::into_inner);
         if avoided.remove(&address).is_some() {
-            tracing::info!(%address, "a carrier answers there again");
+            tracing::info!(%address, "a carrier's address responds again");
         }
     }
 
@@ -82,7 +83,8 @@ fn wanted(proxy: &Proxy<'_>) -> Wanted {
     Wanted { host: proxy.host.to_ascii_lowercase(), port: proxy.port, transport }
 }
 
-/// Keeps [`Hops`] true until the node stops. Each name is asked for by itself: one whose servers hang delays no other.
+/// The service that keeps [`Hops`] up to date. Each name is resolved in its own task, so a slow name server delays no
+/// other name.
 pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
     let mut asked: BTreeMap<Wanted, Instant> = BTreeMap::new();
     loop {
@@ -103,7 +105,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
     }
 }
 
-/// Asks for one; what was known stays true while nobody answers.
+/// Resolves one name. If the lookup fails, the previous result stays in use.
 async fn ask(hops: Arc<Hops>, name: Wanted) {
     let answer = tokio::time::timeout(PATIENCE, async {
         let names = Names::of_machine()?;
@@ -112,15 +114,15 @@ async fn ask(hops: Arc<Hops>, name: Wanted) {
     match answer.await {
         Ok(Ok(places)) => hops.learn(&name, places),
         Ok(Err(error @ NameError::Nowhere)) => {
-            tracing::warn!(host = name.host, %error, "a trunk's proxy is not found: look at its name, and at the DNS");
+            tracing::warn!(host = name.host, %error, "trunk proxy not found; check its name and DNS records");
         }
         Ok(Err(NameError::Silent(error))) => {
-            tracing::warn!(host = name.host, %error, "the DNS does not say where a trunk's proxy is; what it said last stays true");
+            tracing::warn!(host = name.host, %error, "trunk DNS lookup failed; keeping the last result");
         }
         Err(_) => {
             tracing::warn!(
                 host = name.host,
-                "the DNS does not answer for a trunk's proxy; what it said last stays true"
+                "trunk DNS lookup timed out; keeping the last result"
             );
         }
     }

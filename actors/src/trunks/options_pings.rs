@@ -1,5 +1,5 @@
-//! Carriers are asked by OPTIONS whether they are there, where their trunks say so. An address that does not answer is avoided as one is that
-//! takes no calls: there is one view of who is there.
+//! OPTIONS pings to the trunks that enable them. An address that does not respond is avoided just like one whose calls
+//! fail, so both share one record of reachability.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -21,9 +21,9 @@ pub(crate) struct Pings {
     open: Mutex<HashMap<DialogId, SocketAddr>>,
 }
 
-/// Between two looks for trunks that are to be asked.
+/// The interval between scans for trunks that are due for a ping.
 const LOOK: Duration = Duration::from_secs(1);
-/// A carrier that is there answers within this time; a question that is lost is repeated meanwhile.
+/// The timeout of a ping. The transaction retransmits a lost request within this time.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 impl Pings {
@@ -35,7 +35,7 @@ impl Pings {
         act(&mut self.open.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Whoever answers is there, whatever he says.
+    /// Handles the response to a ping. Any status code shows that the address is reachable.
     pub(crate) fn answered(&self, dialog: DialogId) {
         if let Some(address) = self.with(|open| open.remove(&dialog)) {
             self.client.env.hops.forgive(address);
@@ -57,7 +57,7 @@ pub(crate) async fn serve(pings: Arc<Pings>) {
         pings.client.node.cluster.warn(
             "ways to carriers",
             faults,
-            "look at the trunk's `proxy`, then ask the carrier",
+            "check the trunk's `proxy`, then contact the carrier",
         );
         for trunk in trunks {
             let Some(Span(every_ms)) = trunk.options_ping else { continue };

@@ -1,4 +1,4 @@
-//! Imported price lists that this node has read: those that the state names, and no others.
+//! The cache of imported rate decks. It holds exactly the files that the replicated state refers to.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -12,7 +12,7 @@ use tandem_switching::routing::rating::{self, PriceList};
 
 use crate::node::LocalNode;
 
-/// Between two looks for new ones.
+/// The interval between scans for new files.
 const LOOK: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
@@ -23,7 +23,7 @@ impl PriceLists {
         self.0.read().unwrap_or_else(PoisonError::into_inner).get(&file).cloned()
     }
 
-    /// Forgets what is not wanted any more, and says what is missing.
+    /// Evicts the files that are not in `wanted`, and returns those that are not loaded yet.
     fn missing(&self, wanted: &BTreeSet<FileHash>) -> Vec<FileHash> {
         let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
         known.retain(|file, _| wanted.contains(file));
@@ -39,12 +39,12 @@ pub(crate) async fn serve(node: Arc<LocalNode>, lists: Arc<PriceLists>) {
             match read(&node, file).await {
                 Some(rates) => {
                     refused.remove(&file);
-                    tracing::info!(%file, rows = rates.len(), "a price list is read");
+                    tracing::info!(%file, rows = rates.len(), "rate deck loaded");
                     let mut known = lists.0.write().unwrap_or_else(PoisonError::into_inner);
                     known.insert(file, Arc::new(rates));
                 }
                 None if refused.insert(file) => {
-                    tracing::error!(%file, "a price list can't be had: calls go by the one before it");
+                    tracing::error!(%file, "cannot load a rate deck; calls are rated with its previous version");
                 }
                 None => {}
             }

@@ -1,4 +1,5 @@
-//! Registrations of the switch at carriers. The leader has them, so that one node at a time is rung; when it goes, the next one registers.
+//! Trunk registration. Only the Raft leader registers, so a carrier sends inbound calls to one node at a time. A new
+//! leader registers again.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -19,21 +20,21 @@ pub(crate) struct SignUps {
     responses: Mutex<Vec<(DialogId, Message)>>,
 }
 
-/// Between two looks.
+/// The interval between rounds.
 const LOOK: Duration = Duration::from_millis(200);
-/// A carrier that does not answer, or refuses, is asked again after this.
+/// The delay before a retry after a timeout or a rejection.
 const AGAIN: Duration = Duration::from_secs(20);
-/// So long an address has to answer, before the next one is asked or the silence is reported.
+/// The time to wait for a response before trying the next address or reporting the failure.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// A trunk's registration, and when the next request is due.
 struct Known {
     sign_up: SignUp,
     due: Instant,
-    /// When a request left that has no answer yet.
+    /// The send time of the pending request.
     asked: Option<Instant>,
     is_registered: bool,
-    /// What the carrier did last, if that was no registration.
+    /// The last failure, unless a registration has succeeded since.
     fault: Option<String>,
 }
 
@@ -93,7 +94,7 @@ pub(crate) async fn serve(sign_ups: Arc<SignUps>) {
         }
         let faults =
             all.iter().filter_map(|(trunk, known)| Some(format!("{trunk} {}", known.fault.as_ref()?)));
-        let todo = "its calls may not come in: after 401, 403 or 407 look at the trunk's `auth`, else ask the carrier";
+        let todo = "inbound calls may fail: after 401, 403 or 407 check the trunk's `auth`, else ask the carrier";
         sign_ups.client.node.cluster.warn("registrations at carriers", faults, todo);
     }
 }
@@ -124,8 +125,8 @@ impl Known {
     fn note(&mut self, trunk: &str, fault: Option<String>) {
         let is_registered = fault.is_none();
         match &fault {
-            Some(fault) => tracing::warn!(trunk, fault, "a carrier does not take our registration"),
-            None if !self.is_registered => tracing::info!(trunk, "registered at a carrier"),
+            Some(fault) => tracing::warn!(trunk, fault, "trunk registration failed"),
+            None if !self.is_registered => tracing::info!(trunk, "trunk registered"),
             None => {}
         }
         (self.is_registered, self.fault) = (is_registered, fault);

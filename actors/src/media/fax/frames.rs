@@ -1,28 +1,29 @@
-//! Sound and datagrams between a media session and a program, which has a clock of its own.
+//! The queues of audio frames and T.38 datagrams between a media session and the fax process, which runs on its own
+//! clock.
 
 use crossbeam_queue::ArrayQueue;
 use tandem_media::external::{Samples, Speaks, T38};
 use tokio::sync::Notify;
 
-/// Frames or datagrams that wait at either side at most: a second of them. The oldest go first.
+/// The capacity of each queue: one second of frames. The oldest entry is dropped first.
 const WAITING_MAX: usize = 50;
-/// What one packet of Ethernet holds. Gateways are asked for less, and not all of them listen.
+/// The largest UDP payload in one Ethernet frame. The SDP asks for less, but some gateways ignore that.
 const DATAGRAM_MAX: usize = 1_472;
 
-/// See the module. The session waits for nobody here.
+/// The queues of one fax. They are lock-free, so the media worker never blocks.
 #[derive(Debug)]
 pub(super) struct Frames {
     pub(super) heard: ArrayQueue<Frame>,
     pub(super) said: ArrayQueue<Samples>,
     pub(super) datagrams_heard: ArrayQueue<Datagram>,
     pub(super) datagrams_said: ArrayQueue<Datagram>,
-    /// The other machine has confirmed the last page.
+    /// Signalled when the remote machine has confirmed the last page.
     pub(super) delivered: Notify,
-    /// The machines have agreed on a modem, by sound.
+    /// Signalled when the machines have negotiated a modem over audio.
     pub(super) agreed: Notify,
 }
 
-/// 20 ms on the line.
+/// 20 ms of the call: audio, or a clock tick in T.38 mode.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "media workers allocate nothing")]
 pub(super) enum Frame {
@@ -72,7 +73,7 @@ impl Speaks for Frames {
 }
 
 impl Datagram {
-    /// Puts a copy behind those that wait, unless it is too long.
+    /// Appends a copy of the datagram to the queue, unless it is too long.
     pub(super) fn put(queue: &ArrayQueue<Datagram>, datagram: &[u8]) {
         let mut octets = [0; DATAGRAM_MAX];
         let Some(room) = octets.get_mut(..datagram.len()) else { return };

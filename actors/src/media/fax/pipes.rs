@@ -15,16 +15,16 @@ const TICK: u8 = b'T';
 const PACKET: u8 = b'P';
 const DELIVERED: u16 = 1;
 const AGREED: u16 = 2;
-/// One datagram is sent so often at most.
+/// The maximum number of copies sent of one datagram.
 const COPIES_MAX: u16 = 3;
 
-/// Standard input and output of one fax's program. Dropping them tells it that the call is over.
+/// The standard input and output of a fax process. Closing them signals the end of the call.
 pub(super) struct Pipes {
     input: BufWriter<ChildStdin>,
     output: BufReader<ChildStdout>,
     sender: udptl::Sender,
     receiver: udptl::Receiver,
-    /// T.38 was spoken at some time.
+    /// Whether the fax used T.38 at any point.
     pub(super) had_t38: bool,
 }
 
@@ -35,7 +35,7 @@ impl Pipes {
         Pipes { input, output, sender, receiver, had_t38: false }
     }
 
-    /// Hands the program all that waits on the wire, and the wire its answers. An error: the program has ended.
+    /// Passes every queued frame to the process, and queues its responses. Fails if the process has exited.
     pub(super) async fn exchange(&mut self, wire: &Frames) -> io::Result<()> {
         while let Some(frame) = wire.heard.pop() {
             match frame {
@@ -57,7 +57,7 @@ impl Pipes {
     async fn tick(&mut self, wire: &Frames, agreed: T38) -> io::Result<()> {
         self.had_t38 = true;
         self.write(TICK, agreed.bit_rate, &[]).await?;
-        // No more than wait now: a flood must not stop the fax's clock.
+        // Read only what is queued now: a flood must not stall the fax's clock.
         for datagram in (0..wire.datagrams_heard.len()).map_while(|_| wire.datagrams_heard.pop()) {
             for (sequence, packet) in self.receiver.take(datagram.octets()) {
                 self.write(PACKET, sequence, packet).await?;
