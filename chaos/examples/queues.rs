@@ -1,6 +1,7 @@
-//! What a queue with many callers costs: memory for each who waits, and time until the next one is offered when an agent is free.
+//! Measures a large queue: memory per waiting caller, and the time to offer the next call when an agent becomes free.
+//!
 //! `cargo run --release -p tandem-chaos --example queues [CALLERS] [AGENTS]`
-#![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "it measures, and says what")]
+#![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "a benchmark reads the clock and prints")]
 
 use std::error::Error;
 use std::time::Instant;

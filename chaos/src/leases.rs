@@ -1,9 +1,10 @@
-//! Leases under simulation: the real machines and the real `apply` over a model log, with clocks of different speed.
+//! Simulates node leases: the real lease machines and the real `apply` over a model of the Raft log, with drifting
+//! clocks.
 //!
-//! What is modelled: nodes that crash, restart and are paused; clocks that drift within the bound; messages that are late,
-//! lost, doubled and out of order; leaders that change and take along what they had not committed; replicas that apply
-//! late. One thing must hold at every real instant: while a node may believe that its lease holds, no replica has applied
-//! its end. Start reading at [`run`], then [`world`].
+//! The model has nodes that crash, restart and pause; clock drift within the allowed bound; delayed, lost, duplicated
+//! and reordered messages; leader changes that lose uncommitted proposals; and lagging replicas. The invariant, at
+//! every instant of real time: while a node believes that its lease is valid, no replica has applied the end of that
+//! lease. Start at [`run`], then [`world`].
 
 mod mutant;
 mod node;
@@ -13,25 +14,25 @@ pub use mutant::Mutant;
 use world::Idle;
 pub(crate) use world::{Happening, Work, World};
 
-/// What a run is told besides its seed.
+/// The parameters of a run, apart from its seed.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
-    /// How long things go wrong, in real milliseconds; then there is peace.
+    /// How long faults are injected, in milliseconds of real time. A fault-free period follows.
     pub length_ms: u64,
-    /// A rule broken on purpose.
+    /// The planted bug, if any.
     pub mutant: Mutant,
-    /// What goes wrong.
+    /// The faults to inject.
     pub faults: Faults,
 }
 
-/// What goes wrong.
+/// A set of faults.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Faults {
-    /// Everything that may.
+    /// All kinds of fault.
     All,
-    /// Leaders die or are replaced and the log is slow, as in an avalanche; no node is at fault.
+    /// Only repeated leader changes and slow commits. No node fails.
     Elections,
-    /// One node's disk is full from some time on, and nothing else.
+    /// Only one node's disk becomes full.
     FullDisk,
 }
 
@@ -41,29 +42,29 @@ impl Default for Options {
     }
 }
 
-/// How a run ended well.
+/// Statistics of a run that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Report {
     /// Log entries.
     pub entries: usize,
     /// Renewals that were applied.
     pub renewals: usize,
-    /// Nodes called down, for any reason.
+    /// Nodes declared down, for any reason.
     pub downs: usize,
-    /// Of these, leases that expired.
+    /// Nodes declared down because their lease expired.
     pub expired: usize,
-    /// Changes of leader.
+    /// Leader elections.
     pub elections: usize,
-    /// How often a node that runs stopped believing in its lease.
+    /// How often a running node's lease lapsed by its own clock.
     pub lapses: usize,
 }
 
-/// How a run ended badly.
+/// A failed run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// Repeats it.
+    /// The seed that reproduces the failure.
     pub seed: u64,
-    /// What did not hold, and where.
+    /// The violation.
     pub what: String,
 }
 

@@ -1,17 +1,14 @@
-//! Faults on purpose. [`world`] simulates a cluster's replicated state from a seed: nodes that crash, replies that
-//! are lost, clocks that jump; and what must hold through all of it.
+//! Deterministic simulations with fault injection.
 //!
-//! [`leases`] does the same for the machines of leases, on clocks of different speed.
+//! - [`world`] simulates the replicated state with node crashes, lost replies and clock jumps.
+//! - [`leases`] simulates node leases with drifting clocks.
+//! - [`moves`] adds calls to that: the real call machine and SIP transactions, with simulated phones.
+//! - [`oracle`] checks histories of operations for linearizability.
+//! - [`queues`] fills call queues and checks how calls are offered to agents.
 //!
-//! [`moves`] gives those nodes calls: the real machine of a call and the real transactions, with phones that listen.
+//! `make sim SEED=n` reproduces a failing seed exactly, and prints a trace for [`world`].
 //!
-//! [`oracle`] judges histories: is there one order of the operations that explains every answer?
-//!
-//! [`queues`] fills queues with callers, and looks whom they are offered to.
-//!
-//! A failing seed is repeated exactly by `make sim SEED=n`, by [`world`] with a trace to read.
-//!
-//! `tests/nodes` runs the real cluster on simulated machines; there a seed repeats what goes wrong, not every step.
+//! `tests/nodes` runs the real cluster on simulated machines. There a seed reproduces the faults, but not every step.
 
 pub mod leases;
 pub mod model_leader;

@@ -1,10 +1,10 @@
-//! Who leads the model log, and what the leader has gathered but not committed: that is gone with its office.
+//! A model of Raft leadership: the leader and its uncommitted proposals, which are lost when it is deposed.
 
 use tandem_state::{NodeId, Proposal};
 
 use crate::world::Random;
 
-/// See the module.
+/// The current leader, term and pending proposals.
 #[derive(Debug, Default)]
 pub struct Office {
     term: u64,
@@ -13,45 +13,45 @@ pub struct Office {
 }
 
 impl Office {
-    /// Who leads.
+    /// The current leader.
     pub fn leader(&self) -> Option<NodeId> {
         self.leader
     }
 
-    /// The present term, or the next one while nobody leads.
+    /// The current term, or the next term while there is no leader.
     pub fn term(&self) -> u64 {
         self.term
     }
 
-    /// Takes a proposal; the first of a batch says in which term that is to be committed.
+    /// Queues a proposal. For the first of a batch, returns the term in which to schedule the commit.
     pub fn gather(&mut self, proposal: Proposal) -> Option<u64> {
         self.gathered.push(proposal);
         (self.gathered.len() == 1).then_some(self.term)
     }
 
-    /// Who may commit what was gathered in a term.
+    /// The leader, if `term` is still current.
     pub fn leader_of(&self, term: u64) -> Option<NodeId> {
         self.leader.filter(|_| term == self.term)
     }
 
-    /// What was gathered, to be committed.
+    /// Takes the pending proposals for a commit.
     pub fn take(&mut self) -> Vec<Proposal> {
         std::mem::take(&mut self.gathered)
     }
 
-    /// The leader loses its office, and so much with it. `None` when there was none.
+    /// Removes the leader and returns the number of proposals lost. Returns `None` if there was no leader.
     pub fn depose(&mut self) -> Option<usize> {
         self.leader.take()?;
         self.term += 1;
         Some(self.take().len())
     }
 
-    /// Whether a term still has nobody who leads it.
+    /// Whether `term` is current and has no leader yet.
     pub fn is_vacant(&self, term: u64) -> bool {
         self.leader.is_none() && term == self.term
     }
 
-    /// One of those who can lead does from now on, if they are more than half of all nodes.
+    /// Elects one of `candidates` at random, if they are a majority of all nodes.
     pub fn elect(&mut self, able: &[NodeId], nodes: usize, random: &mut Random) -> Option<NodeId> {
         if able.len() * 2 <= nodes {
             return None;

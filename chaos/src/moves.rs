@@ -1,13 +1,17 @@
-//! Calls that move from node to node, under simulation.
+//! Simulates call failover and planned handover between nodes.
 //!
-//! What is real: `apply`, the machines of leases, and all that decides at a node: endpoint, reception, registrar, routing, calls
-//! with their takeover, their planned moves and their end. Nodes, their log and their clocks are those of [`crate::leases`], with
-//! more going wrong: they are cut off from the log and not from their phones, they are emptied, what they say is late, doubled or
-//! lost. What is modelled is the shell around I/O in the crate `actors`, in [`shell`], [`log`] and [`wire`]. Phones are modelled
-//! too: they register, repeat, refuse what comes out of order, hold, hang up, and speak to whom they were told last. Not modelled:
-//! connections (all flows are datagrams, so every node can reach every phone), several targets, media, crashes of single actors.
+//! The real code under test is `apply`, the lease machines, and all of a node's call logic: the SIP endpoint,
+//! out-of-dialog requests, the registrar, routing, and calls with their takeover, handover and teardown.
 //!
-//! What must hold is in [`witness`] and [`checks`]. Start reading at [`run`], then [`work`].
+//! Nodes, the log and clocks come from [`crate::leases`], with more faults: nodes are drained, or partitioned from the
+//! log but not from their phones, and their messages are delayed, duplicated or lost. [`shell`], [`log`] and [`wire`]
+//! model the I/O shell of the crate `actors`. Simulated phones register, retransmit, reject out-of-order requests,
+//! hold, hang up and follow target refreshes.
+//!
+//! Not modelled: connections (all flows are UDP, so every node reaches every phone), forking, media, and crashes of
+//! single actors.
+//!
+//! The invariants are in [`observer`] and [`checks`]. Start at [`run`], then [`work`].
 
 mod callers;
 mod checks;
@@ -26,12 +30,12 @@ use work::Calls;
 
 use crate::leases::{self, Faults, World};
 
-/// What a run is told besides its seed.
+/// The parameters of a run, apart from its seed.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
-    /// How long things go wrong, in real milliseconds; then there is peace.
+    /// How long faults are injected, in milliseconds of real time. A fault-free period follows.
     pub length_ms: u64,
-    /// A rule broken on purpose.
+    /// The planted bug, if any.
     pub mutant: Mutant,
 }
 
@@ -41,35 +45,35 @@ impl Default for Options {
     }
 }
 
-/// How a run ended well.
+/// Statistics of a run that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Report {
-    /// Calls that the log had.
+    /// Calls committed to the log.
     pub calls: usize,
-    /// Of these, answered.
+    /// Calls that were answered.
     pub answered: usize,
     /// Changes of owner.
     pub moved: usize,
-    /// Of these, on purpose, as far as their owners heard.
+    /// Planned handovers whose success the old owner learned of.
     pub handed_over: usize,
-    /// Calls with which another node went on.
+    /// Calls that a new owner resumed.
     pub taken_over: usize,
-    /// Of these, calls that waited and came back to the node that was lost.
+    /// Calls that waited for their lost node and returned to it.
     pub waited: usize,
-    /// Messages by which nodes acted for calls.
+    /// Messages that nodes sent for calls and that need a valid lease.
     pub acts: usize,
-    /// Messages that were not allowed to leave.
+    /// Messages that fencing blocked.
     pub fenced: usize,
-    /// Proposals whose outcome was not known.
+    /// Proposals with an unknown outcome.
     pub unknown: usize,
 }
 
-/// How a run ended badly.
+/// A failed run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// Repeats it.
+    /// The seed that reproduces the failure.
     pub seed: u64,
-    /// What did not hold, and where.
+    /// The violation.
     pub what: String,
 }
 

@@ -1,9 +1,9 @@
-//! Is a history of operations linearizable: is there one order of them, in which each takes effect at once at some instant
-//! between its call and its answer, that explains every answer?
+//! A linearizability checker. A history is linearizable if some total order of its operations explains every response,
+//! with each operation taking effect atomically between its invocation and its response.
 //!
-//! The search goes over the operations that may come next (Wing and Gong, 1993) and remembers which sets of operations it has
-//! tried from which state (Lowe, 2017). An operation without an answer may take effect at any instant after its call, or
-//! never. Histories are checked key by key: linearizability is local.
+//! The search tries each operation that may come next (Wing and Gong, 1993), and memoizes the visited pairs of
+//! operation set and state (Lowe, 2017). An operation without a response may take effect at any time after its
+//! invocation, or never. Linearizability is local, so histories are checked per key.
 
 mod binding;
 mod number;
@@ -15,68 +15,69 @@ pub use binding::{Binding, BindingOp, BindingSaid};
 pub use number::{Number, NumberOp, NumberSaid, Owner};
 pub use ownership::{Ownership, OwnershipOp, OwnershipSaid};
 
-/// What the operations are on.
+/// The sequential specification of an object.
 pub trait Model {
-    /// What they change.
+    /// The object's state.
     type State: Clone + Ord + Default;
-    /// What is asked.
+    /// An operation.
     type Op;
-    /// What is answered.
+    /// An operation's response.
     type Said: PartialEq;
 
-    /// The answer in a state, and the state after it.
+    /// Applies an operation, and returns the new state and the response.
     fn step(state: &Self::State, op: &Self::Op) -> (Self::State, Self::Said);
 }
 
-/// One operation as its client saw it. Times are of any one clock.
+/// One operation as its client saw it. All times come from one clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Operation<O, S> {
-    /// When it was called.
+    /// The invocation time.
     pub called: u64,
-    /// When its answer came, and which; `None`: no answer, or one that leaves open what was done.
+    /// The response and its time. `None`: the outcome is unknown.
     pub answered: Option<(u64, S)>,
-    /// What was asked.
+    /// The operation.
     pub op: O,
 }
 
-/// What the search found.
+/// The result of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// There is such an order.
+    /// A valid order exists.
     Linearizable,
-    /// There is none: whoever answered lied.
+    /// No valid order exists.
     Not,
-    /// Given up after too many steps.
+    /// The search reached its step limit.
     Open,
 }
 
-/// Steps of one search.
+/// The step limit of one search.
 const STEPS_MAX: usize = 5_000_000;
 
-/// Looks for an order of the operations on one key. They may come in any order; each must be answered after it was called.
+/// Checks the operations on one key. `history` need not be sorted, but no response may precede its invocation.
 pub fn check<M: Model>(history: &[Operation<M::Op, M::Said>]) -> Verdict {
     let mut history: Vec<_> = history.iter().collect();
     history.sort_by_key(|operation| operation.called);
     Search::<M> { history, tried: BTreeSet::new(), path: vec![] }.run()
 }
 
-/// Which operations are in the order so far: a bit each.
+/// A bit set of the operations that are linearized so far.
 type Done = Vec<u64>;
 
-/// One place in the order.
+/// One frame of the depth-first search.
 struct Place<S> {
-    /// What was done before it.
+    /// The operations linearized before this frame.
     done: Done,
-    /// The state that this came to.
+    /// The state after those operations.
     state: S,
-    /// The operation to be tried next.
+    /// The next operation to try.
     next: usize,
-    /// The earliest answer of all that are not done: what was called after it can't come next. `None`: all are done.
+    /// The earliest response time among the remaining operations. An operation invoked later cannot come next. `None`:
+    /// no answered operation remains.
     limit: Option<u64>,
 }
 
 struct Search<'a, M: Model> {
-    /// By the time of their calls.
+    /// Sorted by invocation time.
     history: Vec<&'a Operation<M::Op, M::Said>>,
     tried: BTreeSet<(Done, M::State)>,
     path: Vec<Place<M::State>>,
@@ -113,7 +114,7 @@ impl<M: Model> Search<'_, M> {
     }
 }
 
-/// What comes of an operation at a place, if it is not done yet and its answer fits.
+/// The operation set and state after `operation`, unless it is already linearized or its response does not match.
 fn followed_by<M: Model>(
     operation: &Operation<M::Op, M::Said>,
     at: usize,

@@ -1,6 +1,8 @@
-//! Queues with many callers and agents, from a seed: callers come, hang up, are answered or not; agents talk, rest, pause and call somebody
-//! themselves; some callers hang up and are called when it is their turn. What must hold: callers are offered in the order in which they came,
-//! nobody is offered two of them, nobody who has no time is offered any, and the figures are what the events add up to.
+//! Simulates call queues with many callers and agents, from a seed. Callers join, hang up, request a callback, and are
+//! answered or missed. Agents talk, are in wrap-up, pause, and make calls of their own.
+//!
+//! The invariants: calls are offered in arrival order, no agent is offered two calls at once, no unavailable agent is
+//! offered a call, and the statistics match the events.
 
 mod observer;
 mod people;
@@ -9,18 +11,18 @@ mod records;
 use self::observer::Caller;
 use self::people::People;
 
-/// How large a run is.
+/// The size of a run.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
-    /// Extensions, each of which serves some of the queues.
+    /// The number of agents. Each is a member of some of the queues.
     pub agents: u32,
-    /// Queues.
+    /// The number of queues.
     pub queues: u32,
-    /// Things that happen.
+    /// The number of simulation steps.
     pub steps: u32,
-    /// Of a hundred of them, how many are callers who come.
+    /// The percentage of steps in which a caller arrives.
     pub callers_percent: u64,
-    /// How long agents rest after a call.
+    /// The agents' wrap-up time.
     pub wrap_up_s: u64,
 }
 
@@ -30,26 +32,26 @@ impl Default for Options {
     }
 }
 
-/// How a run went.
+/// Statistics of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Report {
-    /// Callers.
+    /// Callers who joined a queue.
     pub joined: u32,
-    /// Of them, those who were answered.
+    /// Callers who were answered.
     pub answered: u32,
-    /// Offers.
+    /// Offers to agents.
     pub offers: u32,
-    /// The most who waited at once.
+    /// The peak number of waiting callers.
     pub most: usize,
-    /// Those who were called for it, and came back to their places.
+    /// Callers who were called back and resumed their position.
     pub returned: u32,
 }
 
-/// Many wait in one queue, all of whose agents talk.
+/// A benchmark fixture: one queue with many waiting callers, whose agents are all busy.
 pub struct Crowd(People);
 
 impl Crowd {
-    /// So many of both.
+    /// Creates a queue with these numbers of waiting callers and agents.
     pub fn new(waiting: u32, agents: u32) -> Result<Crowd, String> {
         let options = Options { agents, queues: 1, steps: 0, callers_percent: 0, wrap_up_s: 0 };
         let mut people = People::new(1, options);
@@ -72,21 +74,21 @@ impl Crowd {
         Ok(())
     }
 
-    /// Somebody who is answered hangs up, so that his agent is offered the next caller.
+    /// Ends one answered call, so that its agent is offered the next caller.
     pub fn one_hangs_up(&mut self) -> Result<(), String> {
         match self.0.some_caller(|one| matches!(one, Caller::Answered(_))) {
             Some((id, ..)) => self.0.hangs_up(id),
-            None => Err("nobody talks".to_owned()),
+            None => Err("no call is answered".to_owned()),
         }
     }
 
-    /// Callers who wait, and offers that were made.
+    /// The numbers of waiting callers and of offers made.
     pub fn counts(&self) -> (usize, u32) {
         (self.0.witness.waiting(), self.0.witness.report.offers)
     }
 }
 
-/// Runs one seed; gives what did not hold.
+/// Runs one seed. An error describes the violation.
 pub fn run(seed: u64, options: Options) -> Result<Report, String> {
     let mut people = People::new(seed, options);
     people.open()?;

@@ -1,8 +1,8 @@
-//! What is to happen in a simulation, in the order of simulated time; at one instant, in the order of its entry.
+//! The event queue of a simulation, ordered by simulated time and then by insertion.
 
 use std::collections::BTreeMap;
 
-/// See the module.
+/// A queue of future events, and the simulated clock.
 #[derive(Debug)]
 pub struct Agenda<H> {
     now_ms: u64,
@@ -11,8 +11,8 @@ pub struct Agenda<H> {
 }
 
 impl<H> Agenda<H> {
-    /// With nothing on it, at 0 o'clock.
-    #[expect(clippy::new_without_default, reason = "an agenda is begun, not defaulted")]
+    /// An empty queue at time 0.
+    #[expect(clippy::new_without_default, reason = "no caller needs a default scheduler")]
     pub fn new() -> Self {
         Agenda { now_ms: 0, queue: BTreeMap::new(), entered: 0 }
     }
@@ -22,13 +22,14 @@ impl<H> Agenda<H> {
         self.now_ms
     }
 
-    /// Enters what is to happen after a while.
+    /// Schedules an event after a delay.
     pub fn enter(&mut self, delay_ms: u64, happening: H) {
         self.entered += 1;
         self.queue.insert((self.now_ms + delay_ms, self.entered), happening);
     }
 
-    /// What happens next, no later than `end_ms`; it is then that time. `None` leaves the rest for later.
+    /// Pops the next event up to `end_ms`, and advances the clock to it. If there is none, the clock advances to
+    /// `end_ms`.
     pub fn next(&mut self, end_ms: u64) -> Option<H> {
         let Some(first) = self.queue.first_entry().filter(|first| first.key().0 <= end_ms) else {
             self.now_ms = end_ms;

@@ -1,9 +1,9 @@
-//! Which seeds a test runs: the ordinary ones, or the one that is to be repeated.
+//! Selects the seeds that a test runs.
 #![allow(clippy::disallowed_methods, reason = "the seed to repeat comes from the environment")]
 
 use std::ops::RangeInclusive;
 
-/// The one of the environment, if there is one; else so many.
+/// The seed in `SEED` if it is set, and otherwise `1..=count`.
 pub(crate) fn seeds(ordinary: u64) -> RangeInclusive<u64> {
     match repeated() {
         Some(seed) => seed..=seed,
@@ -11,7 +11,7 @@ pub(crate) fn seeds(ordinary: u64) -> RangeInclusive<u64> {
     }
 }
 
-/// `SEED`.
+/// The value of the environment variable `SEED`.
 pub(crate) fn repeated() -> Option<u64> {
     std::env::var("SEED").ok().and_then(|seed| seed.parse().ok())
 }

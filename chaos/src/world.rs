@@ -1,10 +1,9 @@
-//! A simulated cluster over a model log: everything that happens is drawn from one seed, so a run repeats exactly.
+//! Simulates a cluster over a model of the Raft log. All choices come from one seed, so a run is reproducible.
 //!
-//! What is real: `tandem_state` (its `apply`, snapshots and hashes). What is modelled: the log (a committed entry is
-//! never lost, what was not committed dies with its leader), the network (delay, loss, duplicates, reordering), the
-//! nodes' processes (crash, restart from a snapshot and the log under a higher incarnation), their clocks (jumps)
-//! and pace (slow replicas). A [`Workload`] says what the nodes propose. Start reading at [`run`], then
-//! [`cluster`]; what must hold is in [`checks`].
+//! The real code under test is `tandem_state`: `apply`, snapshots and hashes. The model covers the log (committed
+//! entries are never lost, uncommitted ones die with their leader), the network (delay, loss, duplication, reordering),
+//! processes (crash, and restart from a snapshot and the log with a higher incarnation), clock jumps and slow replicas.
+//! A [`Workload`] decides what the nodes propose. Start at [`run`], then [`cluster`]. The invariants are in [`checks`].
 
 pub mod checks;
 pub mod client;
@@ -24,12 +23,12 @@ pub use workload::{View, Workload};
 
 use workload::Mixed;
 
-/// How a run ended well.
+/// Statistics of a run that passed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
-    /// Over every line of the trace and the last state: equal for equal runs.
+    /// A hash of the trace and the final state. Identical runs have the same hash.
     pub trace_hash: u64,
-    /// What happened, if it was asked for.
+    /// The trace, if it was requested.
     pub trace: Vec<String>,
     /// Log entries committed.
     pub entries: usize,
@@ -39,22 +38,22 @@ pub struct Report {
     pub repeated: usize,
     /// CDRs written.
     pub cdrs: usize,
-    /// Crashes of nodes.
+    /// Node crashes.
     pub crashes: u32,
-    /// Changes of leader.
+    /// Leader elections.
     pub elections: u32,
 }
 
-/// How a run ended badly.
+/// A failed run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// Repeats it.
+    /// The seed that reproduces the failure.
     pub seed: u64,
-    /// What must hold and did not, by the name of its file in `checks`.
+    /// The name of the violated invariant.
     pub check: &'static str,
-    /// Where.
+    /// The details of the violation.
     pub what: String,
-    /// What happened, if it was asked for.
+    /// The trace, if it was requested.
     pub trace: Vec<String>,
 }
 
@@ -62,18 +61,18 @@ impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "seed {}: {} does not hold: {}\n  repeat it: make sim SEED={}",
+            "seed {}: violated \"{}\": {}\n  repeat it: make sim SEED={}",
             self.seed, self.check, self.what, self.seed
         )
     }
 }
 
-/// What a run may be told besides its seed.
+/// The parameters of a run, apart from its seed.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
-    /// How long nodes work and faults come, in simulated milliseconds; the cluster is then given peace to finish.
+    /// How long the workload and faults run, in simulated milliseconds. A fault-free period follows.
     pub length_ms: u64,
-    /// A rule broken on purpose.
+    /// The planted bug, if any.
     pub mutant: Mutant,
     /// Keep the trace.
     pub trace: bool,

@@ -1,47 +1,47 @@
-//! The nodes' HTTP API, as an operator's program uses it: one request on one connection, with a deadline.
+//! A minimal client for the nodes' HTTP API: one request per connection, with a timeout.
 
 use serde_json::Value;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddrV4, TcpStream};
 use std::time::Duration;
 
-/// Where to ask, and as whom.
+/// The API client for one node.
 #[derive(Debug, Clone)]
 pub(crate) struct Api {
-    /// Where the node listens.
+    /// The node's API address.
     pub(crate) address: SocketAddrV4,
     /// The operator's token.
     pub(crate) token: String,
 }
 
-/// A request that is no GET.
+/// An HTTP request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Order<'a> {
-    /// POST, PUT or DELETE.
+    /// The HTTP method.
     pub(crate) method: &'a str,
-    /// With its query.
+    /// The path, including the query string.
     pub(crate) path: &'a str,
-    /// JSON, or nothing.
+    /// A JSON body, or empty.
     pub(crate) body: &'a str,
-    /// The Idempotency-Key, or nothing.
+    /// The Idempotency-Key, or empty.
     pub(crate) key: &'a str,
 }
 
 const CONNECT: Duration = Duration::from_millis(500);
 
 impl Api {
-    /// GET: status and body.
+    /// Sends a GET and returns the status and body.
     pub(crate) fn get(&self, path: &str, wait: Duration) -> io::Result<(u16, String)> {
         self.order(Order { method: "GET", path, body: "", key: "" }, wait)
     }
 
-    /// GET of one JSON value; `None` when there is none now.
+    /// Fetches one JSON value. Returns `None` on any failure.
     pub(crate) fn value(&self, path: &str) -> Option<Value> {
         let (200, body) = self.get(path, Duration::from_secs(5)).ok()? else { return None };
         serde_json::from_str(&body).ok()
     }
 
-    /// All items of a list, page by page; `None` when it can't be had whole.
+    /// Fetches all pages of a list. Returns `None` if any page fails.
     pub(crate) fn items(&self, path: &str) -> Option<Vec<Value>> {
         let mut items = Vec::new();
         let mut cursor = String::new();
@@ -55,7 +55,7 @@ impl Api {
         }
     }
 
-    /// Any request: status and body.
+    /// Sends a request and returns the status and body.
     pub(crate) fn order(&self, order: Order<'_>, wait: Duration) -> io::Result<(u16, String)> {
         let mut stream = self.begin(order)?;
         stream.set_read_timeout(Some(wait))?;
@@ -66,8 +66,8 @@ impl Api {
         Ok((status, body.to_owned()))
     }
 
-    /// Sends a request and leaves the connection to who reads it. It is one of HTTP/1.0, so that the body of the answer comes
-    /// as it is, not in chunks, and ends with the connection.
+    /// Sends a request and returns the connection for the caller to read. It uses HTTP/1.0, so the response body is not
+    /// chunked and ends when the connection closes.
     pub(crate) fn begin(&self, order: Order<'_>) -> io::Result<TcpStream> {
         let mut stream = TcpStream::connect_timeout(&self.address.into(), CONNECT)?;
         let Order { method, path, body, key } = order;

@@ -1,6 +1,6 @@
-//! `make demo-kill`: ten calls talk, `kill -9` hits their node, and a plain account says what happened to each: who talked
-//! to whom, at which node before and after, how long nobody was heard, how it ended, and its CDR. All of it is what the
-//! phones saw, but the CDR.
+//! `make demo-kill`: sets up ten calls, kills their node with SIGKILL, and prints a table of each call's parties, its
+//! node before and after, its audio gap, how it ended, and its CDR. Everything except the CDR is observed at the
+//! phones.
 
 use crate::history::{History, PhonesSeen};
 use crate::network::Place;
@@ -13,12 +13,12 @@ use tandem_phones::monitor::{Call, Kind, Silence};
 
 const SCRIPT: &str = include_str!("demo_kill/script.yaml");
 
-/// Runs it; gives whether all went well.
+/// Runs the demo and returns whether it passed.
 pub(crate) fn run(program: &Path, dir: &Path) -> anyhow::Result<bool> {
     let script =
         Script::parse("demo-kill", SCRIPT, 1).map_err(|(line, why)| anyhow::anyhow!("line {line}: {why}"))?;
     say(
-        "Three nodes start, ten calls talk at n1, and n1 is killed with SIGKILL. This takes about half a minute.",
+        "Starting three nodes and ten calls on n1, then killing n1 with SIGKILL. This takes about 30 seconds.",
     );
     let ran = run::run(&script, 1, &Place::Loopback, program, dir);
     account(&ran).iter().for_each(|line| say(line));
@@ -31,12 +31,12 @@ pub(crate) fn run(program: &Path, dir: &Path) -> anyhow::Result<bool> {
 fn account(ran: &Ran) -> Vec<String> {
     let history = &ran.history;
     let mut lines: Vec<String> =
-        history.troubles.iter().map(|trouble| format!("It went wrong: {trouble}")).collect();
+        history.troubles.iter().map(|trouble| format!("Run error: {trouble}")).collect();
     if let Some(fault) = history.faults.first() {
         let down = history.down(0).first().map(|(from, _)| history.time(*from));
-        let down = down.unwrap_or_else(|| "no time".to_owned());
+        let down = down.unwrap_or_else(|| "no point".to_owned());
         lines.push(format!(
-            "n1 was killed at {} and called down by the others at {down}.",
+            "n1 was killed at {} and declared down by the other nodes at {down}.",
             history.time(fault.from_ms)
         ));
     }
@@ -53,7 +53,7 @@ fn account(ran: &Ran) -> Vec<String> {
         let (verdict, figures) = match (judgement.holds(), judgement.is_of_something()) {
             (false, _) => ("NO", judgement.figures.as_str()),
             (true, true) => ("yes", judgement.figures.as_str()),
-            (true, false) => ("-", "nothing to judge"),
+            (true, false) => ("-", "nothing to check"),
         };
         lines.push(format!("{verdict:<4}{} ({figures})", invariant.says));
         lines.extend(judgement.broken.iter().map(|what| format!("      {what}")));
@@ -71,7 +71,7 @@ fn told(history: &History, phones: &PhonesSeen, call: &Call) -> String {
     let end = match (&call.failure, call.ended_ms) {
         (Some(failure), _) => failure.clone(),
         (None, Some(at)) => format!("hung up at {}", history.time(call.hung_up_ms.unwrap_or(at))),
-        (None, None) => "not at all".to_owned(),
+        (None, None) => "did not end".to_owned(),
     };
     format!(
         "{who:<22} {nodes:<14} {:>17} {:>17}  {end:<22} {}",
@@ -81,7 +81,7 @@ fn told(history: &History, phones: &PhonesSeen, call: &Call) -> String {
     )
 }
 
-/// The owners one after the other, by the hosts that relayed the sound.
+/// The call's successive owners, derived from the media addresses in the SDP.
 fn nodes(history: &History, phones: &PhonesSeen, call: &Call) -> String {
     let of_call = phones.seen.heard.iter().filter(|heard| {
         heard.is_of(call) && (heard.kind == Kind::Request || heard.kind == Kind::Response(200))
@@ -117,7 +117,7 @@ fn cdr(history: &History, phones: &PhonesSeen, call: &Call) -> String {
             text(cdr, "node"),
             text(cdr, "epoch")
         ),
-        more => format!("{} of them", more.len()),
+        more => format!("{} CDRs", more.len()),
     }
 }
 
@@ -144,7 +144,7 @@ mod tests {
         assert_eq!(holding(told(fixture::history())), 4);
         let without = told(History::default());
         assert_eq!(
-            without.iter().filter(|line| line.ends_with("(nothing to judge)")).count(),
+            without.iter().filter(|line| line.ends_with("(nothing to check)")).count(),
             4,
             "{without:?}"
         );

@@ -1,5 +1,5 @@
-//! How each fault is begun and undone, with real processes. What the kernel can do without help (signals, files, in
-//! namespaces the packet filter) it does; the rest is the fault switch of the nodes' test builds (`src/node/faults.rs`).
+//! Injects and undoes faults on real processes. Signals, file operations and (in network namespaces) the packet filter
+//! use the kernel. All other faults use the fault injection of the nodes' test builds (`src/node/faults.rs`).
 
 mod directory;
 
@@ -12,41 +12,41 @@ use rustix::process::Signal;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-/// What ends a fault.
+/// How to undo a fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Undo {
-    /// The node is started again.
+    /// Restart the node.
     Start(usize),
-    /// The processes go on.
+    /// Send SIGCONT to these processes.
     Continue(Vec<u32>),
-    /// The node's machine has its link again.
+    /// Bring the node's network link back up.
     Plug(usize),
-    /// The ways between nodes are whole again.
+    /// Remove all partitions and link faults between nodes.
     Heal,
-    /// The node's disk is well.
+    /// Clear the node's disk fault.
     DiskOk(usize),
-    /// The node's clock is right.
+    /// Reset the node's clock.
     ClockRight(usize),
-    /// The node takes calls again.
+    /// Undrain the node.
     Undrain(usize),
-    /// Another node takes the place.
+    /// Replace the node with a new one.
     Replace(usize),
-    /// It ends by itself.
+    /// The fault ends by itself.
     Nothing,
 }
 
-/// A fault that goes on.
+/// A fault in progress.
 pub(crate) struct Begun {
-    /// For the history; its end is not known yet.
+    /// The history entry. Its end time is not set yet.
     pub(crate) seen: FaultSeen,
-    /// What ends it.
+    /// How to undo the fault.
     pub(crate) undo: Undo,
 }
 
-/// A killed process is gone within this.
+/// How long a killed process may take to exit.
 const GONE: Duration = Duration::from_secs(10);
 
-/// What has to be done before the workload begins.
+/// Prepares faults that need setup before the workload starts.
 pub(crate) fn prepare(world: &World, steps: &[Step]) -> anyhow::Result<()> {
     for step in steps.iter().filter(|step| step.fault == Fault::RestoredDirectory) {
         let node = resolve(world, step.node.unwrap_or(Target::N1))?;
@@ -55,7 +55,7 @@ pub(crate) fn prepare(world: &World, steps: &[Step]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Begins a fault at `at_ms`.
+/// Injects a fault at `at_ms`.
 pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Begun> {
     let nodes = match (step.node, step.site) {
         (Some(target), _) => vec![resolve(world, target)?],
@@ -68,7 +68,7 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
         Fault::KillWorker => killed(world, node, world.worker(node))?,
         Fault::KillGuard => killed(world, node, world.guard(node))?,
         Fault::Stop => {
-            signal(world.guard(node).context("the node runs")?, Signal::TERM)?;
+            signal(world.guard(node).context("the node is not running")?, Signal::TERM)?;
             Undo::Start(node)
         }
         Fault::Drain => {
@@ -76,12 +76,12 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
             Undo::Undrain(node)
         }
         Fault::Pause => {
-            let pid = world.worker(node).context("the node runs")?;
+            let pid = world.worker(node).context("the node is not running")?;
             signal(pid, Signal::STOP)?;
             Undo::Continue(vec![pid])
         }
         Fault::Freeze => {
-            let pids = [world.guard(node), world.worker(node)].map(|pid| pid.context("the node runs"));
+            let pids = [world.guard(node), world.worker(node)].map(|pid| pid.context("the node is not running"));
             let pids = pids.into_iter().collect::<anyhow::Result<Vec<u32>>>()?;
             pids.iter().try_for_each(|pid| signal(*pid, Signal::STOP))?;
             Undo::Continue(pids)
@@ -102,7 +102,7 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
             Undo::DiskOk(node)
         }
         Fault::TornTail => {
-            let pid = world.worker(node).context("the node runs")?;
+            let pid = world.worker(node).context("the node is not running")?;
             world.order(node, "power 7")?;
             await_gone(pid)?;
             Undo::Start(node)
@@ -110,14 +110,14 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
         Fault::WipedDirectory => {
             killed(world, node, world.worker(node))?;
             std::fs::remove_dir_all(world.data(node))?;
-            // It can't start: it has no identity, and gets none by being started.
+            // The start must fail: the node has lost its identity, and starting does not create one.
             world.start(node)?;
             Undo::Replace(node)
         }
         Fault::RestoredDirectory => {
             killed(world, node, world.worker(node))?;
             directory::put_back(world, node)?;
-            // The others know it better, and it ends.
+            // The other nodes know a newer state of this node, so it must exit.
             world.start(node)?;
             Undo::Replace(node)
         }
@@ -133,15 +133,15 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
     Ok(Begun { seen, undo })
 }
 
-/// Ends a fault.
+/// Undoes a fault.
 pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
     match *undo {
         Undo::Start(node) => world.start(node),
-        // They may have been ended meanwhile.
+        // The processes may have exited in the meantime.
         Undo::Continue(ref pids) => pids.iter().try_for_each(|pid| signal(*pid, Signal::CONT)).or(Ok(())),
         Undo::Plug(node) => world.place().plug(node, true),
         Undo::Heal => {
-            // The packet filter of a dead node outlives it.
+            // A node's packet filter rules outlive its process.
             for node in 0..3 {
                 world.place().heal(node)?;
                 if world.worker(node).is_some() {
@@ -152,7 +152,7 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
         }
         Undo::DiskOk(node) => match world.worker(node) {
             Some(_) => world.order(node, "disk ok"),
-            // A disk that did not get well in time ends the node; it is started again as its supervisor would.
+            // A node exits if its disk fails for too long. Restart it as its supervisor would.
             None => world.start(node),
         },
         Undo::ClockRight(node) => world.order(node, "clock 0"),
@@ -160,7 +160,7 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
         Undo::Replace(node) => {
             anyhow::ensure!(
                 world.worker(node).is_none(),
-                "n{} runs on a directory that is none of its own",
+                "n{} is running on a wiped or outdated data directory",
                 node + 1
             );
             world.replace(node)
@@ -169,7 +169,7 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
     }
 }
 
-/// Has a node emptied, or no longer.
+/// Drains or undrains a node.
 fn drain(world: &World, node: usize, what: &str) -> anyhow::Result<()> {
     let path = format!("/v1/cluster/nodes/{}/{what}", world.name(node));
     let order = Order { method: "POST", path: &path, body: "", key: "" };
@@ -179,8 +179,8 @@ fn drain(world: &World, node: usize, what: &str) -> anyhow::Result<()> {
 }
 
 fn killed(world: &World, node: usize, pid: Option<u32>) -> anyhow::Result<Undo> {
-    let worker = world.worker(node).context("the node runs")?;
-    signal(pid.context("the node runs")?, Signal::KILL)?;
+    let worker = world.worker(node).context("the node is not running")?;
+    signal(pid.context("the node is not running")?, Signal::KILL)?;
     await_gone(worker)?;
     Ok(Undo::Start(node))
 }
@@ -188,13 +188,13 @@ fn killed(world: &World, node: usize, pid: Option<u32>) -> anyhow::Result<Undo> 
 fn await_gone(pid: u32) -> anyhow::Result<()> {
     let deadline = Instant::now() + GONE;
     while crate::world::is_alive(pid) {
-        anyhow::ensure!(Instant::now() < deadline, "process {pid} does not end");
+        anyhow::ensure!(Instant::now() < deadline, "process {pid} did not exit");
         std::thread::sleep(Duration::from_millis(5));
     }
     Ok(())
 }
 
-/// Cuts nodes off from all others, at both ends.
+/// Partitions `nodes` from all other nodes, at both ends of each link.
 fn cut(world: &World, nodes: &[usize], direction: Option<Direction>) -> anyhow::Result<Undo> {
     let others = || (0..3).filter(|other| !nodes.contains(other));
     for (node, other) in nodes.iter().flat_map(|node| others().map(move |other| (*node, other))) {
@@ -220,7 +220,7 @@ fn cut_at(world: &World, node: usize, far: usize, direction: Option<Direction>) 
     world.order(node, &format!("{order} {}", world.name(far)))
 }
 
-/// Makes the links of a node bad, both ways: each end delays what it gets.
+/// Degrades a node's links in both directions. Each end delays what it receives.
 fn link(world: &World, node: usize, step: &Step) -> anyhow::Result<Undo> {
     let faults = [("delay", step.delay_ms), ("loss", step.loss_percent), ("rate", step.rate_kbit)];
     for (fault, size) in faults.into_iter().filter_map(|(fault, size)| Some((fault, size?))) {
@@ -235,7 +235,7 @@ fn link(world: &World, node: usize, step: &Step) -> anyhow::Result<Undo> {
     Ok(Undo::Heal)
 }
 
-/// Which node is meant, now.
+/// Resolves a target to a node index by the current cluster status.
 pub(crate) fn resolve(world: &World, target: Target) -> anyhow::Result<usize> {
     let status = || (0..3).find_map(|index| world.status(index).filter(has_leader));
     let leader = || {
@@ -251,7 +251,7 @@ pub(crate) fn resolve(world: &World, target: Target) -> anyhow::Result<usize> {
         Target::Follower => leader().map(|leader| (leader + 1) % 3),
         Target::Owner => status().and_then(|status| owner(world, &status)),
     };
-    found.with_context(|| format!("there is no {target:?}"))
+    found.with_context(|| format!("no node matches {target:?}"))
 }
 
 fn has_leader(status: &Value) -> bool {
@@ -265,7 +265,7 @@ fn owner(world: &World, status: &Value) -> Option<usize> {
     (0..3).find(|index| world.name(*index) == name)
 }
 
-/// A step in words, as the report shows it.
+/// The label of a step in the report.
 fn named(step: &Step, nodes: &[usize]) -> String {
     let fault = format!("{:?}", step.fault);
     let mut words = String::new();

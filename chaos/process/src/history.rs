@@ -1,5 +1,5 @@
-//! What a run saw, from outside: the phones' packets and sound, what clients were told, what each node showed, and what is
-//! there at the end. Invariants judge this and nothing else. Times are milliseconds of the run's one clock.
+//! Everything that a run observed externally: SIP and RTP at the phones, API responses, each node's cluster status, and
+//! the final state. Invariants check only this history. Times are milliseconds on the runner's clock.
 
 use crate::script::{Bounds, By};
 use serde_json::Value;
@@ -7,172 +7,171 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use tandem_phones::monitor::{Call, Seen, Silence};
 
-/// See the module.
+/// The observations of one run.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct History {
-    /// How far things may go.
+    /// Thresholds for the invariants.
     pub(crate) bounds: Bounds,
-    /// When all standing calls were up.
+    /// When all long calls were up.
     pub(crate) from_ms: u64,
-    /// When the workload was told to end.
+    /// When the workload was stopped.
     pub(crate) until_ms: u64,
-    /// Where nodes 0 to 2 are.
+    /// The addresses of nodes 0 to 2.
     pub(crate) hosts: Vec<Ipv4Addr>,
-    /// The faults as they were carried out.
+    /// The faults that were injected.
     pub(crate) faults: Vec<FaultSeen>,
-    /// The phones.
     pub(crate) phones: Vec<PhonesSeen>,
-    /// What registering phones were told.
+    /// All registration attempts.
     pub(crate) registrations: Vec<Registration>,
-    /// What clients of the API were told.
+    /// All API writes.
     pub(crate) writes: Vec<Write>,
-    /// What clients were told of the shop's balance.
+    /// All top-ups and reads of the shop's balance.
     pub(crate) bookings: Vec<Booking>,
-    /// What nodes said of the cluster.
+    /// The cluster status as polled from each node.
     pub(crate) views: Vec<View>,
-    /// What the event streams told, each event once.
+    /// Events from all event streams, deduplicated.
     pub(crate) events: Vec<EventSeen>,
-    /// Memory before the first fault, by node.
+    /// Each node's memory use before the first fault.
     pub(crate) memory_before_kb: Vec<u64>,
-    /// What each node had at the end, when all were up and still.
+    /// Each node's state at the end, when all nodes were up and idle.
     pub(crate) end: Vec<NodeEnd>,
-    /// What `cluster hash` said at the end: `Err` with its words when it failed.
+    /// The result of `cluster hash` at the end. `Err` holds its error output.
     pub(crate) hash: Option<Result<String, String>>,
-    /// What of the run itself went wrong; then nothing is proved.
+    /// Errors of the run itself. Any such error fails the run.
     pub(crate) troubles: Vec<String>,
 }
 
-/// One fault.
+/// One injected fault.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct FaultSeen {
-    /// In words.
+    /// The label for the report.
     pub(crate) what: String,
-    /// The nodes whose fault it is.
+    /// The affected nodes.
     pub(crate) nodes: Vec<usize>,
-    /// When it began.
+    /// When the fault was injected.
     pub(crate) from_ms: u64,
-    /// When it was undone.
+    /// When the fault was undone.
     pub(crate) until_ms: u64,
-    /// The process was ended by it.
+    /// The fault ended the node's process.
     pub(crate) is_deadly: bool,
 }
 
-/// The phones of one run of calls.
+/// One group of test phones and their observations.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PhonesSeen {
-    /// For the reader.
+    /// The label for the report.
     pub(crate) what: String,
-    /// Their tenant.
+    /// The phones' tenant.
     pub(crate) tenant: String,
-    /// Calls that stand from the begin to the end.
+    /// The group's calls last for the whole workload.
     pub(crate) are_standing: bool,
-    /// What brings them together.
+    /// How callers reach callees.
     pub(crate) by: By,
-    /// They are to be recorded.
+    /// The calls must be recorded.
     pub(crate) are_recorded: bool,
-    /// What they saw.
+    /// The phones' observations.
     pub(crate) seen: Seen,
 }
 
-/// A contact that was registered or not.
+/// One registration attempt.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Registration {
     /// The extension.
     pub(crate) number: String,
-    /// The user in its Contact.
+    /// The user part of the Contact.
     pub(crate) contact: String,
-    /// When a node said 200.
+    /// When a node answered 200.
     pub(crate) acknowledged_ms: Option<u64>,
 }
 
-/// A token that was made or not, under an idempotency key of its own.
+/// One attempt to create an API token, with a unique idempotency key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Write {
-    /// The key.
+    /// The idempotency key.
     pub(crate) key: String,
-    /// What the token is called.
+    /// The token's id.
     pub(crate) token: String,
-    /// When a node said that it is made.
+    /// When a node acknowledged the write.
     pub(crate) acknowledged_ms: Option<u64>,
-    /// The same key was sent once more after that, and this was said.
+    /// The response when the request was sent again after the acknowledgement.
     pub(crate) again: Option<Again>,
 }
 
-/// The shop's balance was topped up, or read by word of the quorum.
+/// A top-up or a linearizable read of the shop's balance.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Booking {
-    /// When it was asked for, the first time.
+    /// When the request was first sent.
     pub(crate) asked_ms: u64,
-    /// The reason of the top-up, which no other has; empty for a look at the balance.
+    /// The top-up's unique reason. Empty for a read.
     pub(crate) reason: String,
-    /// When it was told, and the balance then, in millionths; `None`: it may have happened or not.
+    /// The response time and the balance in millionths. `None`: the outcome is unknown.
     pub(crate) told: Option<(u64, i64)>,
 }
 
-/// What is said to a request under an idempotency key.
+/// The response to a request with an idempotency key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Again {
-    /// An earlier request with this key has done it.
+    /// An earlier request with this key was already applied.
     Replayed,
-    /// This status, and nothing of an earlier request.
+    /// Any other response, by status code.
     Other(u16),
 }
 
-/// What one node said of the cluster.
+/// The cluster status according to one node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct View {
-    /// When.
+    /// When the status was polled.
     pub(crate) at_ms: u64,
-    /// Who was asked.
+    /// The node that was polled.
     pub(crate) asked: usize,
-    /// Who leads.
+    /// The Raft leader.
     pub(crate) leader: Option<String>,
     /// The highest Raft term.
     pub(crate) term: u64,
-    /// Each member's name, state, and calls.
+    /// Each member's name, state and number of calls.
     pub(crate) nodes: Vec<(String, String, u64)>,
 }
 
-/// An event.
+/// An event from an event stream.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct EventSeen {
-    /// When it was heard first.
+    /// When the event was first received.
     pub(crate) at_ms: u64,
-    /// Such as `call.moved`.
+    /// The event type, such as `call.moved`.
     pub(crate) name: String,
-    /// All of it.
+    /// The whole event.
     pub(crate) body: Value,
 }
 
-/// What a node had at the end.
+/// A node's state at the end of the run.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct NodeEnd {
-    /// Its name.
+    /// The node's name.
     pub(crate) name: String,
     /// Extension and Contact of each registration.
     pub(crate) registrations: Vec<Value>,
     /// The ids of all tokens.
     pub(crate) tokens: Vec<String>,
-    /// What was done, by the audit.
+    /// The actions in the audit log.
     pub(crate) audit: Vec<String>,
     /// All CDRs.
     pub(crate) cdrs: Vec<Value>,
     /// All recordings.
     pub(crate) recordings: Vec<Value>,
-    /// All entries of the shop's ledger, the newest first.
+    /// All entries of the shop's ledger, newest first.
     pub(crate) ledger: Vec<Value>,
     /// The shop's account.
     pub(crate) account: Value,
-    /// All calls.
+    /// All active calls.
     pub(crate) calls: Vec<Value>,
-    /// Its metrics, by name with labels.
+    /// Metric values by name with labels.
     pub(crate) metrics: BTreeMap<String, f64>,
-    /// Memory of its process.
+    /// The worker's resident memory.
     pub(crate) memory_kb: u64,
 }
 
 impl History {
-    /// The phones of the standing calls.
+    /// The phone groups with long calls.
     pub(crate) fn standing(&self) -> impl Iterator<Item = &PhonesSeen> {
         self.phones.iter().filter(|phones| phones.are_standing)
     }
@@ -184,12 +183,12 @@ impl History {
             .flat_map(|phones| phones.seen.calls.iter().map(|call| (phones.tenant.as_str(), call)))
     }
 
-    /// Which node has an address.
+    /// The index of the node with this address.
     pub(crate) fn node_at(&self, host: Ipv4Addr) -> Option<usize> {
         self.hosts.iter().position(|one| *one == host)
     }
 
-    /// When a node was called down by the log, and when up again; what is open goes on to the end.
+    /// The intervals between a node's `node.down` and `node.up` events. An open interval ends at `u64::MAX`.
     pub(crate) fn down(&self, index: usize) -> Vec<(u64, u64)> {
         let mut spans = Vec::new();
         let mut since = None;
@@ -204,7 +203,7 @@ impl History {
         spans
     }
 
-    /// The longest silence of a phone while its call stood and the workload went on.
+    /// A phone's longest audio gap between the start of the workload and its hangup.
     pub(crate) fn longest_silence(&self, phones: &PhonesSeen, call: &Call, caller: bool) -> Option<Silence> {
         let end = call.hung_up_ms.unwrap_or(u64::MAX);
         let silences = phones.seen.silences.iter().filter(|silence| {
@@ -216,16 +215,16 @@ impl History {
         silences.max_by_key(|silence| silence.length_ms()).copied()
     }
 
-    /// What nobody saw anything of, so that whatever is judged by it would hold for nothing.
+    /// Lists the observers that recorded nothing. Invariants that depend on them would hold vacuously.
     pub(crate) fn unseen(&self) -> Vec<String> {
         let seen = [
-            (self.views.is_empty(), "no node ever said anything of the cluster"),
-            (self.events.is_empty(), "no event stream ever told anything"),
+            (self.views.is_empty(), "no node ever returned a cluster status"),
+            (self.events.is_empty(), "no event was ever received"),
         ];
         seen.into_iter().filter(|(is_unseen, _)| *is_unseen).map(|(_, what)| what.to_owned()).collect()
     }
 
-    /// A time for the reader: seconds after all calls were up.
+    /// Formats a time as seconds after all long calls were up.
     pub(crate) fn time(&self, ms: u64) -> String {
         let from = i64::try_from(self.from_ms).unwrap_or(0);
         let at = i64::try_from(ms).unwrap_or(i64::MAX).saturating_sub(from);
@@ -239,7 +238,7 @@ impl EventSeen {
     }
 }
 
-/// Which node a name is of; one that replaces another has a name that goes on after the old one.
+/// The index of the node with this name. A replacement node's name starts with the name of the node it replaced.
 pub(crate) fn node_of(name: &str) -> Option<usize> {
     (0..3).find(|index| name.starts_with(&format!("n{}", index + 1)))
 }
@@ -254,7 +253,7 @@ mod tests {
         let mut history = fixture::history();
         assert_eq!(history.unseen(), [""; 0]);
         history.views.clear();
-        assert_eq!(history.unseen(), ["no node ever said anything of the cluster"]);
+        assert_eq!(history.unseen(), ["no node ever returned a cluster status"]);
         history.events.clear();
         assert_eq!(history.unseen().len(), 2);
     }

@@ -1,5 +1,5 @@
-//! What must hold through everything. Each invariant judges a [`History`], and each has a test with made-up histories that
-//! break it, so that none of them can hold because it looks at nothing.
+//! The invariants that must hold under all faults. Each checks a [`History`]. Each has tests with synthetic histories
+//! that violate it, so that no invariant holds vacuously.
 
 mod applied_once;
 mod audio_gap;
@@ -22,32 +22,32 @@ mod tenants_isolated;
 
 use crate::history::History;
 
-/// One of them.
+/// One invariant.
 pub(crate) struct Invariant {
-    /// As scripts call it.
+    /// The name used in scripts.
     pub(crate) name: &'static str,
-    /// In words.
+    /// A one-line description for the report.
     pub(crate) says: &'static str,
-    /// Looks at a history.
+    /// Checks a history.
     pub(crate) judge: fn(&History) -> Judgement,
 }
 
-/// What was found.
+/// The result of checking one invariant.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Judgement {
-    /// How many things were looked at.
+    /// The number of items checked.
     pub(crate) looked_at: usize,
-    /// How it is broken; empty when it holds.
+    /// The violations. Empty if the invariant holds.
     pub(crate) broken: Vec<String>,
-    /// Figures for the reader.
+    /// Statistics for the report.
     pub(crate) figures: String,
 }
 
-/// All of them.
+/// All invariants.
 pub(crate) const ALL: [Invariant; 16] = [
     Invariant {
         name: "no-acknowledged-write-lost",
-        says: "what a node said yes to is on all nodes",
+        says: "every acknowledged write is on all nodes",
         judge: no_acknowledged_write_lost::judge,
     },
     Invariant {
@@ -57,12 +57,12 @@ pub(crate) const ALL: [Invariant; 16] = [
     },
     Invariant {
         name: "one-owner",
-        says: "one owner at most acts per call and epoch, by the packets that reach the phones",
+        says: "at most one owner acts per call and epoch, as seen in the packets at the phones",
         judge: one_owner::judge,
     },
     Invariant {
         name: "one-cdr",
-        says: "each attempt has one CDR, right and the same on all nodes",
+        says: "each attempt has one CDR, correct and identical on all nodes",
         judge: one_cdr::judge,
     },
     Invariant {
@@ -72,7 +72,7 @@ pub(crate) const ALL: [Invariant; 16] = [
     },
     Invariant {
         name: "balance-linearizable",
-        says: "top-ups count once, and whoever reads the balance sees all that was told before",
+        says: "top-ups count once, and a read of the balance sees all earlier acknowledged changes",
         judge: balance_linearizable::judge,
     },
     Invariant {
@@ -82,55 +82,55 @@ pub(crate) const ALL: [Invariant; 16] = [
     },
     Invariant {
         name: "fenced-is-silent",
-        says: "a node without authority sends nothing that it may not",
+        says: "a fenced node sends only the messages that fencing allows",
         judge: fenced_is_silent::judge,
     },
     Invariant {
         name: "audio-gap",
-        says: "no phone of a standing call hears nothing for longer than the bound",
+        says: "no audio gap in a long call exceeds the bound",
         judge: audio_gap::judge,
     },
     Invariant {
         name: "calls-go-on",
-        says: "standing calls end by their phones alone",
+        says: "long calls end only when a phone hangs up",
         judge: calls_go_on::judge,
     },
-    Invariant { name: "nothing-left", says: "no call is left over anywhere", judge: nothing_left::judge },
+    Invariant { name: "nothing-left", says: "no call or RTP port is leaked", judge: nothing_left::judge },
     Invariant {
         name: "tenants-isolated",
-        says: "nobody hears or sees anything of another tenant",
+        says: "no SIP, audio or CDR crosses between tenants",
         judge: tenants_isolated::judge,
     },
-    Invariant { name: "memory-level", says: "memory comes back to its level", judge: memory_level::judge },
+    Invariant { name: "memory-level", says: "memory growth is within bounds", judge: memory_level::judge },
     Invariant {
         name: "recordings-whole",
-        says: "what was to be recorded is, but for the seconds of a fault",
+        says: "call recordings are complete, except for a few seconds per fault",
         judge: recordings_whole::judge,
     },
     Invariant {
         name: "comes-back",
-        says: "a node whose fault is over is up again in time",
+        says: "a node recovers in time after its fault ends",
         judge: comes_back::judge,
     },
     Invariant {
         name: "service-goes-on",
-        says: "registrations and writes are taken all the time",
+        says: "registrations and writes are accepted throughout",
         judge: service_goes_on::judge,
     },
 ];
 
-/// The one of this name.
+/// Looks up an invariant by name.
 pub(crate) fn named(name: &str) -> Option<&'static Invariant> {
     ALL.iter().find(|one| one.name == name)
 }
 
 impl Judgement {
-    /// Whether it holds.
+    /// Whether the invariant holds.
     pub(crate) fn holds(&self) -> bool {
         self.broken.is_empty()
     }
 
-    /// Whether there was anything by which it holds or is broken.
+    /// Whether the check had anything to examine, or found a violation.
     pub(crate) fn is_of_something(&self) -> bool {
         self.looked_at > 0 || !self.holds()
     }

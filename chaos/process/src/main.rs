@@ -1,7 +1,8 @@
-//! `tandem-chaos`: fault scripts against a cluster of real processes. It starts three nodes, lets phones and clients work,
-//! does to the nodes what a script says, and judges what was seen from outside. It must never ask the switch whether it
-//! did right where packets, clients or the operating system can tell; and it knows nothing of the switch's crates. Start
-//! reading at `script.rs`, then `run.rs`; what must hold is in `invariants/`.
+//! `tandem-chaos` runs fault scripts against a cluster of real processes. It starts three nodes, runs a workload of
+//! phones and API clients, injects the script's faults, and checks invariants on what it observed. It is a black-box
+//! test: it depends on none of Tandem's own crates except the test phones, and never trusts a node's report where
+//! packets, clients or the operating system give the answer. Start at `script.rs`, then `run.rs`. The checks are in
+//! `invariants/`.
 
 mod api;
 mod demo_kill;
@@ -28,7 +29,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 #[derive(Parser)]
-#[command(version, about = "Fault scripts against a cluster of real processes")]
+#[command(version, about = "Run fault scripts against a cluster of real processes")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -36,20 +37,20 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run fault scripts and judge them
+    /// Run fault scripts and check their invariants
     #[command(after_help = "Example: tandem-chaos run chaos/scripts/kill-worker.yaml --report chaos-report")]
     Run(RunArgs),
-    /// Ten calls talk, their node is killed, and a plain account says what happened to each
+    /// Kill a node during ten calls, and report what happened to each call
     #[command(after_help = "Example: tandem-chaos demo-kill")]
     DemoKill(WorldArgs),
 }
 
 #[derive(Args)]
 struct WorldArgs {
-    /// The tandem binary, a test build (--features faults)
+    /// The tandem binary; must be a test build (--features faults)
     #[arg(long, env = "TANDEM_BIN", default_value = "target/debug/tandem")]
     program: PathBuf,
-    /// Where the nodes' files and the report go; made anew
+    /// Directory for the report and the nodes' files; earlier results are overwritten
     #[arg(long, value_name = "DIR", default_value = "chaos-report")]
     report: PathBuf,
 }
@@ -58,16 +59,16 @@ struct WorldArgs {
 struct RunArgs {
     #[command(flatten)]
     world: WorldArgs,
-    /// The scripts
+    /// The fault scripts to run
     #[arg(required = true)]
     scripts: Vec<PathBuf>,
-    /// What random faults are drawn from
+    /// Seed for random faults
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Each node in a network namespace of its own: yes, no, or where it can be had
+    /// Run each node in its own network namespace; auto does so where that is possible
     #[arg(long, value_enum, default_value_t = Namespaces::No)]
     namespaces: Namespaces,
-    /// The namespaces that this process runs in already
+    /// Name prefix of the namespaces, if this process already runs in them
     #[arg(long, hide = true)]
     inside: Option<String>,
 }
@@ -94,7 +95,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Says one line; nobody may be there to read it.
+/// Prints one line, ignoring a closed stdout.
 pub(crate) fn say(line: &str) {
     let _ = writeln!(std::io::stdout(), "{line}");
 }
@@ -123,7 +124,7 @@ fn run_all(args: &RunArgs) -> anyhow::Result<bool> {
             run::tidy(&report.join(&script.name));
         } else {
             report::broken(&one).iter().for_each(|line| say(line));
-            again.push(format!("again: {}", command(args, path)));
+            again.push(format!("to repeat: {}", command(args, path)));
         }
         ran.push(one);
         std::fs::write(report.join("index.html"), report::page(&ran))?;
@@ -140,7 +141,7 @@ fn run_all(args: &RunArgs) -> anyhow::Result<bool> {
     Ok(bad == 0)
 }
 
-/// A script's report is in a directory of its name.
+/// Rejects scripts with the same name, because each report directory is named after its script.
 fn have_own_reports(scripts: &[Script], paths: &[PathBuf]) -> anyhow::Result<()> {
     let mut named: BTreeMap<&str, &Path> = BTreeMap::new();
     for (script, path) in scripts.iter().zip(paths) {
@@ -165,7 +166,7 @@ fn wants_namespaces(args: &RunArgs) -> anyhow::Result<bool> {
     }
 }
 
-/// The command that runs a script again alone.
+/// The command line that repeats one script.
 fn command(args: &RunArgs, path: &Path) -> String {
     let program = std::env::current_exe().unwrap_or_else(|_| "tandem-chaos".into());
     let place = if args.inside.is_some() { " --namespaces yes" } else { "" };

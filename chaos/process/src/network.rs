@@ -1,6 +1,6 @@
-//! Where the nodes and phones of a run stand: on addresses of the loopback network, or each node in a network namespace of
-//! its own, joined by a bridge, where root allows that. The same scripts run in both; what differs is how nodes are cut
-//! off from each other: by the test build's own switch, or by the kernel's packet filter.
+//! The network of a run: either loopback addresses, or one network namespace per node joined by a bridge, which needs
+//! root. The same scripts run in both. Partitions use the test build's fault injection on loopback, and the kernel's
+//! packet filter in namespaces.
 
 use crate::script::Direction;
 use anyhow::Context;
@@ -9,41 +9,41 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// See the module.
+/// The network that nodes and phones use.
 #[derive(Debug, Clone)]
 pub(crate) enum Place {
-    /// Addresses of the loopback network.
+    /// Loopback addresses.
     Loopback,
-    /// Namespaces PREFIX-1 to PREFIX-3; this process is in PREFIX-0 already.
+    /// The nodes run in the namespaces PREFIX-1 to PREFIX-3. This process already runs in PREFIX-0.
     Namespaces {
-        /// The beginning of their names.
+        /// The namespaces' name prefix.
         prefix: String,
     },
 }
 
-/// The addresses on loopback.
+/// The /24 subnet on loopback.
 const LOOPBACK: [u8; 3] = [127, 0, 70];
-/// The addresses inside namespaces.
+/// The /24 subnet in namespaces.
 const INSIDE: [u8; 3] = [10, 77, 0];
 
 impl Place {
-    /// Where node 0, 1 or 2 is.
+    /// The address of node 0, 1 or 2.
     pub(crate) fn node(&self, index: usize) -> Ipv4Addr {
         self.host(u8::try_from(index + 1).unwrap_or(u8::MAX))
     }
 
-    /// Where phones may be: a number of hosts, from 0.
+    /// The address of a phone host, numbered from 0.
     pub(crate) fn phones(&self, number: usize) -> Ipv4Addr {
         self.host(100_u8.saturating_add(u8::try_from(number).unwrap_or(u8::MAX)))
     }
 
-    /// The same behind a router that translates addresses; only in namespaces.
+    /// The address of a phone host behind NAT. Available only in namespaces.
     pub(crate) fn phones_at_home(&self, number: usize) -> Option<Ipv4Addr> {
         let [.., last] = self.phones(number).octets();
         matches!(self, Place::Namespaces { .. }).then(|| Ipv4Addr::new(192, 168, 77, last))
     }
 
-    /// The address by which phones know a node, and that outlives it.
+    /// A node's service address, which phones use and which fails over to another node.
     pub(crate) fn service(&self, index: usize) -> Ipv4Addr {
         self.host(50_u8.saturating_add(u8::try_from(index + 1).unwrap_or(u8::MAX)))
     }
@@ -56,7 +56,7 @@ impl Place {
         Ipv4Addr::new(a, b, c, last)
     }
 
-    /// The words before a program's own that start it at a node's place.
+    /// The command prefix that runs a program in a node's namespace.
     pub(crate) fn before(&self, index: usize) -> Vec<OsString> {
         match self {
             Place::Loopback => Vec::new(),
@@ -66,11 +66,11 @@ impl Place {
         }
     }
 
-    /// Cuts what comes from or goes to `far` at a node's own filter. `false`: this place has none, the node's switch is
-    /// to be used.
+    /// Blocks traffic from or to `peer` in a node's packet filter. Returns `false` on loopback, where the caller must
+    /// use fault injection instead.
     ///
     /// # Errors
-    /// The filter of a place that has one fails.
+    /// The packet filter command fails.
     pub(crate) fn cut(&self, index: usize, far: usize, direction: Option<Direction>) -> anyhow::Result<bool> {
         let Place::Namespaces { prefix } = self else { return Ok(false) };
         let address = self.node(far).to_string();
@@ -85,14 +85,14 @@ impl Place {
         Ok(true)
     }
 
-    /// Pulls a node's cable, or puts it in again.
+    /// Sets a node's network link up or down.
     ///
     /// # Errors
-    /// There are no cables here.
+    /// The nodes do not run in namespaces, or `ip link` fails.
     pub(crate) fn plug(&self, index: usize, is_in: bool) -> anyhow::Result<()> {
         anyhow::ensure!(
             matches!(self, Place::Namespaces { .. }),
-            "a cable needs --namespaces yes, and that root"
+            "the cable fault needs --namespaces yes, which needs root"
         );
         let order = if is_in { "up" } else { "down" };
         let status =
@@ -101,10 +101,10 @@ impl Place {
         Ok(())
     }
 
-    /// Takes all cuts of a node away.
+    /// Removes all of a node's packet filter rules.
     ///
     /// # Errors
-    /// The filter of a place that has one fails.
+    /// The packet filter command fails.
     pub(crate) fn heal(&self, index: usize) -> anyhow::Result<()> {
         let Place::Namespaces { prefix } = self else { return Ok(()) };
         let flush: &[&str] =
@@ -117,7 +117,7 @@ fn namespace(prefix: &str, index: usize) -> String {
     format!("{prefix}-{}", index + 1)
 }
 
-/// By nftables, or by iptables, which is a face of the same filter, where `nft` is not installed.
+/// Adds a drop rule with nftables, or with iptables if `nft` is not installed.
 fn filter(prefix: &str, index: usize, chain: &str, side: &str, address: &str) -> anyhow::Result<()> {
     let inside = |command: &[&str]| run_inside(prefix, index, command);
     if !has_nft(prefix, index) {
@@ -143,15 +143,15 @@ fn run_inside(prefix: &str, index: usize, command: &[&str]) -> anyhow::Result<()
     Ok(())
 }
 
-/// Makes the namespaces, runs this program again inside, and deletes them when it ends, however it ends.
+/// Creates the namespaces, runs this program again inside them, and deletes them however it exits.
 const SCRIPT: &str = include_str!("network/namespaces.sh");
 
-/// Whether namespaces and a packet filter can be had here.
+/// Whether network namespaces and a packet filter are available.
 pub(crate) fn namespaces_work() -> bool {
     shell("probe", &[]).output().is_ok_and(|output| output.status.success())
 }
 
-/// This program again, in namespaces.
+/// The command that runs this program again inside the namespaces.
 pub(crate) fn inside(program: &Path, arguments: &[OsString]) -> Command {
     let words: Vec<OsString> =
         [program.as_os_str().to_owned()].into_iter().chain(arguments.iter().cloned()).collect();

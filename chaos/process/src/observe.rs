@@ -1,5 +1,5 @@
-//! Who looks at the nodes while the run goes on: what each says of the cluster, five times a second, and what its event
-//! stream tells, taken up again after each break where it was.
+//! Observes the nodes during a run: polls each node's cluster status five times a second, and follows its event stream,
+//! resuming from the last event after a disconnect.
 
 use crate::api::Order;
 use crate::history::{EventSeen, View};
@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// What was seen so far.
+/// The observations so far.
 #[derive(Default)]
 pub(crate) struct Observed {
     views: Mutex<Vec<View>>,
@@ -22,12 +22,12 @@ pub(crate) struct Observed {
 const PAUSE: Duration = Duration::from_millis(200);
 
 impl Observed {
-    /// Looks no longer.
+    /// Stops all observer threads.
     pub(crate) fn stop(&self) {
         self.stop.store(true, Ordering::Relaxed);
     }
 
-    /// What was seen, by time.
+    /// Returns the status samples in time order and the events in log order.
     pub(crate) fn take(self) -> (Vec<View>, Vec<EventSeen>) {
         let mut views = self.views.into_inner().unwrap_or_else(PoisonError::into_inner);
         views.sort_by_key(|view| view.at_ms);
@@ -39,7 +39,7 @@ impl Observed {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Asks one node again and again.
+    /// Polls one node's cluster status until stopped.
     pub(crate) fn watch(&self, world: &World, index: usize, clock: Instant) {
         while !self.is_over() {
             if let Some(status) = world.status(index) {
@@ -50,7 +50,7 @@ impl Observed {
         }
     }
 
-    /// Listens to the event stream of one node.
+    /// Follows one node's event stream until stopped.
     pub(crate) fn listen(&self, world: &World, index: usize, clock: Instant) {
         let mut last = String::new();
         while !self.is_over() {
@@ -77,7 +77,7 @@ impl Observed {
                     }
                     line.clear();
                 }
-                // What came of the line so far stays in it.
+                // A partially read line stays in the buffer.
                 Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
                 Err(_) => return None,
             }
@@ -100,7 +100,7 @@ fn ms(clock: Instant) -> u64 {
     u64::try_from(clock.elapsed().as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Position and index of an event's id.
+/// Parses an event id into its log position and index.
 fn place(id: &str) -> Option<(u64, u64)> {
     let (position, index) = id.split_once('.')?;
     Some((position.parse().ok()?, index.parse().ok()?))

@@ -1,12 +1,12 @@
-//! What is shown of runs: a line and a list on the terminal, and one page of HTML with a picture of each script's time. The
-//! page needs no other file.
+//! Reports results: a summary line and the violations on the terminal, and a self-contained HTML page with a timeline
+//! for each script.
 
 mod timeline;
 
 use crate::run::Ran;
 use std::fmt::Write as _;
 
-/// Broken things that are shown of one invariant.
+/// The most violations shown per invariant.
 const SHOWN_MAX: usize = 12;
 
 const STYLE: &str = "body{font:15px/1.45 system-ui,sans-serif;max-width:1080px;margin:2em auto;padding:0 1em;color:#1b1f24}\
@@ -15,13 +15,13 @@ solid #e3e6ea;vertical-align:top}.good{color:#1a7f37}.bad{color:#c62828;font-wei
 svg{width:100%;height:auto;background:#fbfcfd;border:1px solid #e3e6ea;margin:.6em 0}svg text{font:11px system-ui,sans-serif;\
 fill:#57606a}pre{white-space:pre-wrap;margin:.2em 0;font-size:13px}";
 
-/// One script in one line.
+/// The summary line of one script.
 pub(crate) fn line(ran: &Ran) -> String {
     let judged: Vec<_> = ran.verdicts.iter().filter(|(_, judgement)| judgement.is_of_something()).collect();
     let held = judged.iter().filter(|(_, judgement)| judgement.holds()).count();
     let nothing = match ran.verdicts.len() - judged.len() {
         0 => String::new(),
-        count => format!(", {count} had nothing to judge"),
+        count => format!(", {count} had nothing to check"),
     };
     let verdict = if ran.is_good() { "passed" } else { "FAILED" };
     format!(
@@ -32,10 +32,10 @@ pub(crate) fn line(ran: &Ran) -> String {
     )
 }
 
-/// What is wrong with a run.
+/// The run errors and violations of one script.
 pub(crate) fn broken(ran: &Ran) -> Vec<String> {
     let mut lines: Vec<String> =
-        ran.history.troubles.iter().map(|trouble| format!("  the run itself: {trouble}")).collect();
+        ran.history.troubles.iter().map(|trouble| format!("  run error: {trouble}")).collect();
     for (invariant, judgement) in &ran.verdicts {
         lines.extend(
             judgement.broken.iter().take(SHOWN_MAX).map(|what| format!("  {}: {what}", invariant.name)),
@@ -47,7 +47,7 @@ pub(crate) fn broken(ran: &Ran) -> Vec<String> {
     lines
 }
 
-/// The page.
+/// The HTML report.
 pub(crate) fn page(ran: &[Ran]) -> String {
     let good = ran.iter().filter(|one| one.is_good()).count();
     let mut page = format!(
@@ -81,7 +81,7 @@ fn verdict(is_good: bool, is_seen: bool) -> &'static str {
     match (is_good, is_seen) {
         (false, _) => "<span class=\"bad\">broken</span>",
         (true, true) => "<span class=\"good\">holds</span>",
-        (true, false) => "<span class=\"none\">nothing to judge</span>",
+        (true, false) => "<span class=\"none\">nothing to check</span>",
     }
 }
 
@@ -94,7 +94,7 @@ fn section(ran: &Ran) -> String {
         ran.took.as_secs_f64()
     );
     for trouble in &ran.history.troubles {
-        let _ = write!(text, "<p class=\"bad\">The run itself: {}</p>", escaped(trouble));
+        let _ = write!(text, "<p class=\"bad\">Run error: {}</p>", escaped(trouble));
     }
     text += &timeline::drawn(&ran.history);
     text += "<table>";
@@ -148,9 +148,9 @@ mod tests {
         let mut history = invariants::fixture::history();
         (history.registrations, history.writes) = (Vec::new(), Vec::new());
         let poor = ran(history);
-        assert!(line(&poor).contains("13 of 13 invariants hold, 3 had nothing to judge"), "{}", line(&poor));
+        assert!(line(&poor).contains("13 of 13 invariants hold, 3 had nothing to check"), "{}", line(&poor));
         let page = page(&[poor]);
-        assert_eq!(page.matches("nothing to judge").count(), 3);
+        assert_eq!(page.matches("nothing to check").count(), 3);
     }
 
     #[test]
@@ -159,6 +159,6 @@ mod tests {
         assert!(page.contains("1 of 1 scripts passed") && page.contains("a&lt;b") && !page.contains("a<b"));
         assert!(page.contains("<svg") && page.contains("kill-worker n1"));
         assert!(invariants::ALL.iter().all(|one| page.contains(one.name)));
-        assert!(!page.contains("http"), "no outside files");
+        assert!(!page.contains("http"), "the page must not load external files");
     }
 }

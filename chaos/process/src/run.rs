@@ -1,4 +1,4 @@
-//! One script, from an empty directory to its history.
+//! Runs one script, from an empty directory to a checked history.
 
 use crate::faults::{self, Undo};
 use crate::history::{History, NodeEnd};
@@ -16,36 +16,36 @@ use std::thread::Scope;
 use std::time::{Duration, Instant};
 use tandem_phones::measure;
 
-/// A script that ran.
+/// The result of one script.
 pub(crate) struct Ran {
-    /// Its name.
+    /// The script's name.
     pub(crate) name: String,
-    /// What random faults were drawn from.
+    /// The seed for random faults.
     pub(crate) seed: u64,
-    /// How long all of it took.
+    /// The duration of the whole run.
     pub(crate) took: Duration,
-    /// What was seen.
+    /// The observations.
     pub(crate) history: History,
-    /// What was found.
+    /// The result of each invariant.
     pub(crate) verdicts: Vec<(&'static Invariant, Judgement)>,
 }
 
 impl Ran {
-    /// Whether everything holds and nothing of the run itself went wrong.
+    /// Whether all invariants hold and the run had no errors.
     pub(crate) fn is_good(&self) -> bool {
         self.history.troubles.is_empty() && self.verdicts.iter().all(|(_, judgement)| judgement.holds())
     }
 }
 
-/// All nodes are up and still again within this; how soon each must be is an invariant.
+/// How long to wait for all nodes to be up at the end. The `comes-back` invariant checks each node's recovery time.
 const WHOLE: Duration = Duration::from_secs(45);
-/// What is left of calls goes within this: a leg whose phone may still surprise us waits for 64 T1 = 32 s (RFC 3261).
+/// How long to wait for calls to be cleaned up. A leg waits up to 64*T1 = 32 s for late messages (RFC 3261).
 const STILL: Duration = Duration::from_secs(40);
 const LOOK: Duration = Duration::from_millis(100);
-/// So long what a lost node has heard waits for it, before others make a recording of it.
+/// How long the other nodes wait for a lost node before they finish its call recordings.
 const RECORDED: Duration = Duration::from_secs(12);
 
-/// Runs a script; the nodes' files are in `dir`.
+/// Runs a script, with the nodes' files in `dir`.
 pub(crate) fn run(script: &Script, seed: u64, place: &Place, program: &Path, dir: &Path) -> Ran {
     let began = Instant::now();
     let mut history = match history(script, place, program, dir) {
@@ -56,11 +56,11 @@ pub(crate) fn run(script: &Script, seed: u64, place: &Place, program: &Path, dir
     Ran { name: script.name.clone(), seed, took: began.elapsed(), history, verdicts }
 }
 
-/// A history in which nothing could be judged proves nothing: that is a trouble of the run.
+/// Checks the script's invariants. It is a run error if all of them are inconclusive.
 fn judged(script: &Script, history: &mut History) -> Vec<(&'static Invariant, Judgement)> {
     let verdicts: Vec<_> = script.invariants().into_iter().map(|one| (one, (one.judge)(history))).collect();
     if !verdicts.iter().any(|(_, judgement)| judgement.is_of_something()) {
-        history.troubles.push("nothing was judged".to_owned());
+        history.troubles.push("nothing was checked".to_owned());
     }
     verdicts
 }
@@ -70,7 +70,7 @@ fn history(script: &Script, place: &Place, program: &Path, dir: &Path) -> anyhow
     let largest = script.workload.calls.iter().map(|group| group.value.count).max().unwrap_or(0);
     anyhow::ensure!(
         !script.has_nat() || place.phones_at_home(0).is_some(),
-        "phones behind a router need --namespaces yes, and that root"
+        "phones behind NAT need --namespaces yes, which needs root"
     );
     let groups: Vec<Group> = script.workload.calls.iter().map(|group| group.value).collect();
     let size = (u64::try_from(largest)?, &groups[..]);
@@ -107,7 +107,7 @@ struct Running<'scope, 'env> {
     clock: Instant,
 }
 
-/// What is to be done at an instant.
+/// A scheduled action of the script.
 enum Act {
     Begin(Step),
     End(usize),
@@ -142,7 +142,7 @@ impl<'scope> Running<'scope, '_> {
         Ok(())
     }
 
-    /// Begins and ends each fault in its time.
+    /// Injects and undoes each fault on schedule.
     fn faults(&self, steps: &[Step], from: Instant, workload: &mut Workload<'scope>, history: &mut History) {
         let mut agenda: Vec<(f64, Act)> =
             steps.iter().map(|step| (step.at_s, Act::Begin(step.clone()))).collect();
@@ -168,7 +168,7 @@ impl<'scope> Running<'scope, '_> {
                     if let Some(fault) = history.faults.get_mut(index) {
                         fault.until_ms = now;
                         if let Some(Err(error)) = undone {
-                            history.troubles.push(format!("the end of {}: {error:#}", fault.what));
+                            history.troubles.push(format!("undoing {}: {error:#}", fault.what));
                         }
                     }
                 }
@@ -196,7 +196,7 @@ fn memory_kb(world: &World, index: usize) -> u64 {
     world.worker(index).map_or(0, |pid| measure::usage(&[pid]).rss_kb)
 }
 
-/// Waits until no node shows a call any more, all have applied the same, and nothing is on its way.
+/// Waits until no node has a call or an allocated RTP port.
 fn await_still(world: &World) {
     let deadline = Instant::now() + STILL;
     while Instant::now() < deadline {
@@ -225,13 +225,13 @@ fn collect(world: &World, history: &mut History) {
     });
 }
 
-/// A list that can't be had is a trouble: judged as an empty one it would prove what nobody knows.
+/// Reads a node's final state. A list that cannot be fetched is a run error, because an empty list could pass a check.
 fn end(world: &World, index: usize, troubles: &mut Vec<String>) -> NodeEnd {
     let (api, name) = (world.api(index), world.name(index));
     let mut items = |path: &str| {
         let items = api.items(path);
         if items.is_none() {
-            troubles.push(format!("{name} doesn't give all of {path} at the end"));
+            troubles.push(format!("{name} did not return all of {path} at the end"));
         }
         items.unwrap_or_default()
     };
@@ -264,7 +264,7 @@ fn texts(items: &[Value], key: &str) -> Vec<String> {
     items.iter().filter_map(|one| Some(one.get(key)?.as_str()?.to_owned())).collect()
 }
 
-/// What a node measures; empty when it doesn't say.
+/// A node's metrics. Empty if the request fails.
 fn metrics(world: &World, index: usize) -> BTreeMap<String, f64> {
     let Ok((200, page)) = world.api(index).get("/metrics", Duration::from_secs(2)) else {
         return BTreeMap::new();
@@ -276,7 +276,7 @@ fn metrics(world: &World, index: usize) -> BTreeMap<String, f64> {
     page.lines().filter(|line| !line.starts_with('#')).filter_map(sample).collect()
 }
 
-/// Of a run that passed only the logs are kept.
+/// Deletes the data directories of a run that passed, and keeps the logs.
 pub(crate) fn tidy(dir: &Path) {
     for node in ["n1", "n2", "n3"] {
         for folder in ["data", "kept"] {
@@ -298,7 +298,7 @@ mod tests {
         quiet.phones.clear();
         quiet.end.iter_mut().for_each(|node| node.cdrs.clear());
         judged(&script, &mut quiet);
-        assert_eq!(quiet.troubles, ["nothing was judged"]);
+        assert_eq!(quiet.troubles, ["nothing was checked"]);
         let mut whole = fixture::history();
         judged(&script, &mut whole);
         assert_eq!(whole.troubles, [""; 0]);

@@ -1,5 +1,4 @@
-//! A fault script as people write it: a workload, steps with faults, invariants and bounds. Reading it refuses what makes
-//! no sense, with file and line.
+//! The fault script format: a workload, fault steps, invariants and bounds. Validation errors give the file and line.
 
 mod expand;
 #[cfg(test)]
@@ -12,88 +11,88 @@ use serde_saphyr::Spanned;
 use std::path::Path;
 use std::time::Duration;
 
-/// A script.
+/// A fault script.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Script {
-    /// The file's name without its ending.
+    /// The file name without its extension.
     #[serde(skip)]
     pub(crate) name: String,
-    /// What goes on while faults come and go.
+    /// The load that runs during the faults.
     pub(crate) workload: Workload,
     /// The faults, in any order.
     steps: Vec<Spanned<Step>>,
     /// Names of invariants, or `all`.
     invariants: Spanned<Vec<Spanned<String>>>,
-    /// How far things may go.
+    /// Thresholds for the invariants.
     #[serde(default)]
     bounds: Option<Spanned<Bounds>>,
 }
 
-/// Milliseconds beyond which a gap is none any more, but the end of what should go on.
+/// The largest bound for a gap. Anything longer is an outage.
 const GAP_MAX_MS: u64 = 600_000;
-/// The same for a node that should come back, and for a bill.
+/// The largest bound for recovery time and billing error.
 const LATE_MAX_S: u64 = 600;
-/// Megabytes beyond which a node's machine is out of memory before its bound is reached.
+/// The largest bound for memory growth. With more, the machine would run out of memory first.
 const GROWTH_MAX_MB: u64 = 1_024;
 
-/// What goes on.
+/// The load on the cluster.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Workload {
-    /// How long it goes on from the moment in which all standing calls are up.
+    /// The duration, counted from when all long calls are up.
     #[serde(deserialize_with = "positive")]
     pub(crate) for_s: f64,
-    /// Standing calls with sound, in groups; each second group is of the second tenant, whose numbers are the first's.
+    /// Groups of long calls with audio. Every second group belongs to a second tenant with the same extension numbers.
     #[serde(default)]
     pub(crate) calls: Vec<Spanned<Group>>,
-    /// Calls that come and go.
+    /// A stream of short calls.
     #[serde(default)]
     pub(crate) short_calls: Option<ShortCalls>,
-    /// New registrations a second, at all nodes in turn.
+    /// New registrations per second, sent to the nodes in turn.
     #[serde(default, deserialize_with = "positive")]
     pub(crate) registrations_per_second: f64,
-    /// Writes over the API a second, by a client at each node.
+    /// API writes per second in total, from one client per node.
     #[serde(default, deserialize_with = "positive")]
     pub(crate) writes_per_second: f64,
 }
 
-/// Standing calls.
+/// A group of long calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Group {
-    /// How many.
+    /// The number of calls.
     pub(crate) count: usize,
-    /// Where the callers call: the owner of the calls.
+    /// The node that the callers use, which owns the calls.
     pub(crate) from: Name,
-    /// Where the called phones are registered.
+    /// The node where the callees register.
     pub(crate) to: Name,
-    /// They are behind a router that translates addresses, and know the nodes by service addresses.
+    /// The phones are behind NAT and use the nodes' service addresses.
     #[serde(default)]
     pub(crate) nat: bool,
-    /// What leads the callers to them.
+    /// How callers reach callees.
     #[serde(default)]
     pub(crate) by: By,
-    /// What they say is recorded.
+    /// The calls are recorded.
     #[serde(default)]
     pub(crate) recorded: bool,
 }
 
-/// How callers come to whom they talk to.
+/// How a caller reaches the callee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum By {
-    /// By his number.
+    /// By dialling the callee's extension.
     #[default]
     Number,
-    /// He serves a queue.
+    /// Through a queue whose agent is the callee.
     Queue,
-    /// They meet in a room, which calls him.
+    /// Through a conference that dials out to the callee.
     Room,
 }
 
 impl By {
-    /// What is dialled before his number.
+    /// The prefix that is dialled before the callee's extension.
     pub(crate) fn prefix(self) -> &'static str {
         match self {
             By::Number => "",
@@ -103,31 +102,31 @@ impl By {
     }
 }
 
-/// Calls that come and go.
+/// A stream of short calls.
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ShortCalls {
-    /// How many begin in a second.
+    /// New calls per second.
     #[serde(deserialize_with = "positive")]
     pub(crate) per_second: f64,
-    /// How long they talk.
+    /// The talk time of each call.
     #[serde(deserialize_with = "positive")]
     pub(crate) talk_s: f64,
-    /// Where the callers call.
+    /// The node that the callers use.
     pub(crate) from: Name,
-    /// Where the called phones are registered.
+    /// The node where the callees register.
     pub(crate) to: Name,
 }
 
-/// A node by its name.
+/// A node by name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Name {
-    /// The first node, in the east.
+    /// The first node, in the site `east`.
     N1,
-    /// The second, in the east too.
+    /// The second node, in the site `east`.
     N2,
-    /// The third, in the west.
+    /// The third node, in the site `west`.
     N3,
 }
 
@@ -141,136 +140,136 @@ pub(crate) enum Site {
     West,
 }
 
-/// A node by its name, or by what it is when the step begins.
+/// A node by name, or by its role when the step starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Target {
     /// The first node.
     N1,
-    /// The second.
+    /// The second node.
     N2,
-    /// The third.
+    /// The third node.
     N3,
-    /// Who leads.
+    /// The Raft leader.
     Leader,
-    /// One of those who follow.
+    /// One of the followers.
     Follower,
-    /// Who owns most calls.
+    /// The node that owns the most calls.
     Owner,
 }
 
-/// Which way a one-way partition cuts.
+/// The direction that a one-way partition blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Direction {
-    /// Nothing reaches the node.
+    /// Traffic to the node.
     In,
-    /// Nothing of the node reaches the others.
+    /// Traffic from the node.
     Out,
 }
 
-/// What goes wrong.
+/// The kinds of fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Fault {
-    /// SIGKILL to the process that speaks SIP.
+    /// SIGKILL to the worker process.
     KillWorker,
-    /// SIGKILL to its guard, with which it dies.
+    /// SIGKILL to the watchdog. The worker dies with it.
     KillGuard,
-    /// SIGTERM: the node stops in order.
+    /// SIGTERM: a graceful shutdown.
     Stop,
-    /// The node is emptied, and at the end takes work again.
+    /// The node is drained, and undrained at the end.
     Drain,
-    /// SIGSTOP, and at its end SIGCONT.
+    /// SIGSTOP to the worker, and SIGCONT at the end.
     Pause,
-    /// The same for the guard too: nobody on the node's machine does anything.
+    /// Like `Pause`, for both the worker and the watchdog.
     Freeze,
-    /// The node's machine has no link, to phones neither.
+    /// The node's machine loses all links, also to phones.
     Cable,
-    /// The node, or the site, hears no other node and is heard by none.
+    /// The node or site is cut off from all other nodes.
     Partition,
-    /// One direction of that.
+    /// A partition in one direction.
     OneWay,
-    /// The links of the node are late, lossy, narrow.
+    /// The node's cluster links have delay, loss or a rate limit.
     Link,
-    /// Nothing can be written.
+    /// All disk writes fail.
     DiskFull,
-    /// Each sync takes long.
+    /// Each sync is delayed.
     SlowDisk,
-    /// The power fails, and of what was never synced a part is left.
+    /// A power failure that keeps only part of the unsynced data.
     TornTail,
-    /// The node dies, and its data directory is gone.
+    /// The node dies and loses its data directory.
     WipedDirectory,
-    /// The node dies, and its data directory is one of an earlier time.
+    /// The node dies and its data directory is restored from an old backup.
     RestoredDirectory,
-    /// The wall clock is off.
+    /// The wall clock jumps.
     ClockJump,
-    /// More calls than the tenant may make.
+    /// A tenant exceeds its call rate limit.
     Overload,
-    /// INVITEs without a proof, from many hosts.
+    /// A flood of unauthenticated INVITEs from many source ports.
     Strangers,
-    /// Several of these, drawn from the seed.
+    /// Several faults, chosen by the seed.
     Random,
 }
 
-/// One fault, from when, for how long.
+/// One fault with its start, duration and parameters.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Step {
-    /// Seconds after all standing calls are up.
+    /// The start, in seconds after all long calls are up.
     pub(crate) at_s: f64,
-    /// What goes wrong.
+    /// The kind of fault.
     pub(crate) fault: Fault,
-    /// How long; then it is undone, a killed node started again.
+    /// The duration. The fault is then undone, and a killed node is restarted.
     pub(crate) for_s: f64,
-    /// Whose fault it is.
+    /// The affected node.
     #[serde(default)]
     pub(crate) node: Option<Target>,
     /// The site that is cut off.
     #[serde(default)]
     pub(crate) site: Option<Site>,
-    /// Which way is cut.
+    /// The blocked direction.
     #[serde(default)]
     pub(crate) direction: Option<Direction>,
-    /// How late a link is, or how long a sync takes.
+    /// The delay of a link or of each sync.
     #[serde(default)]
     pub(crate) delay_ms: Option<u32>,
-    /// How much of a link's data is lost once.
+    /// A link's loss rate. Lost data is retransmitted.
     #[serde(default)]
     pub(crate) loss_percent: Option<u32>,
-    /// What a link carries.
+    /// A link's bandwidth.
     #[serde(default)]
     pub(crate) rate_kbit: Option<u32>,
-    /// How far the clock is set.
+    /// The size of a clock jump.
     #[serde(default)]
     pub(crate) by_s: Option<i64>,
-    /// Calls offered in a second.
+    /// Calls offered per second.
     #[serde(default)]
     pub(crate) per_second: Option<f64>,
-    /// How many faults are drawn.
+    /// The number of random faults.
     #[serde(default)]
     pub(crate) faults: Option<u32>,
 }
 
-/// How far things may go before an invariant is broken.
+/// The thresholds above which an invariant is violated.
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Bounds {
-    /// Milliseconds in which a phone of a standing call may hear nothing.
+    /// The longest audio gap at any phone in a long call.
     pub(crate) audio_gap_ms: u64,
-    /// The same for all but one phone in a hundred, if that is to be less.
+    /// An optional, tighter bound for the 99th percentile of phones.
     pub(crate) audio_gap_p99_ms: Option<u64>,
-    /// Standing calls that may end otherwise than by their phones.
+    /// The number of long calls that may fail.
     pub(crate) calls_lost: usize,
-    /// Calls that come and go that may fail, if that is to be judged.
+    /// The number of short calls that may fail. Not checked by default.
     pub(crate) short_calls_lost: Option<usize>,
-    /// Milliseconds between two acknowledged registrations or writes.
+    /// The longest time between two acknowledged registrations, or two acknowledged writes.
     pub(crate) service_gap_ms: u64,
-    /// Seconds from the end of a fault until its node is up.
+    /// The longest time from the end of a fault until its node is up.
     pub(crate) back_s: u64,
-    /// Seconds by which a bill may be off.
+    /// The largest error in a call's billed duration.
     pub(crate) billed_off_s: u64,
-    /// Megabytes that a node may have more in memory at the end than before the first fault.
+    /// The largest growth of a node's memory from before the first fault to the end.
     pub(crate) memory_growth_mb: u64,
 }
 
@@ -290,7 +289,7 @@ impl Default for Bounds {
 }
 
 impl Name {
-    /// 0, 1 or 2.
+    /// The node's index: 0, 1 or 2.
     pub(crate) fn index(self) -> usize {
         match self {
             Name::N1 => 0,
@@ -301,7 +300,7 @@ impl Name {
 }
 
 impl Script {
-    /// Reads a file; what is wrong is told with file and line.
+    /// Reads a script. Errors give the file and line.
     pub(crate) fn read(path: &Path, seed: u64) -> anyhow::Result<Script> {
         let shown = path.display();
         let text = std::fs::read_to_string(path).map_err(|error| anyhow::anyhow!("{shown}: {error}"))?;
@@ -325,11 +324,11 @@ impl Script {
         }
         if script.invariants.value.is_empty() {
             let line = script.invariants.referenced.line();
-            return Err((line, "names no invariant, so nothing would be judged".to_owned()));
+            return Err((line, "invariants is empty: list at least one, or all".to_owned()));
         }
         for named in &script.invariants.value {
             if named.value != "all" && invariants::named(&named.value).is_none() {
-                return Err((named.referenced.line(), format!("no invariant {}", named.value)));
+                return Err((named.referenced.line(), format!("unknown invariant {}", named.value)));
             }
         }
         if let Some(bounds) = &script.bounds {
@@ -339,59 +338,59 @@ impl Script {
         Ok(script)
     }
 
-    /// How far things may go.
+    /// The script's thresholds, or the defaults.
     pub(crate) fn bounds(&self) -> Bounds {
         self.bounds.as_ref().map_or_else(Bounds::default, |bounds| bounds.value)
     }
 
-    /// The steps by their time, random ones drawn.
+    /// The steps in time order, with random steps expanded.
     pub(crate) fn steps(&self) -> Vec<Step> {
         let mut steps: Vec<Step> = self.steps.iter().map(|step| step.value.clone()).collect();
         steps.sort_by(|a, b| a.at_s.total_cmp(&b.at_s));
         steps
     }
 
-    /// The invariants that are judged.
+    /// The invariants to check.
     pub(crate) fn invariants(&self) -> Vec<&'static invariants::Invariant> {
         let asked =
             |name: &str| self.invariants.value.iter().any(|one| one.value == "all" || one.value == name);
         invariants::ALL.iter().filter(|one| asked(one.name)).collect()
     }
 
-    /// How long the workload goes on.
+    /// The workload's duration.
     pub(crate) fn hold(&self) -> Duration {
         Duration::from_secs_f64(self.workload.for_s)
     }
 
-    /// Whether phones are behind a router.
+    /// Whether any phones are behind NAT.
     pub(crate) fn has_nat(&self) -> bool {
         self.workload.calls.iter().any(|group| group.value.nat)
     }
 
-    /// Whether calls are recorded.
+    /// Whether any calls are recorded.
     pub(crate) fn has_recordings(&self) -> bool {
         self.workload.calls.iter().any(|group| group.value.recorded)
     }
 
-    /// Calls in all standing groups.
+    /// The total number of long calls.
     pub(crate) fn standing(&self) -> usize {
         self.workload.calls.iter().map(|group| group.value.count).sum()
     }
 }
 
-/// A rate or a time: more than nothing, and not without end.
+/// Deserializes a finite number above zero.
 fn positive<'de, D: Deserializer<'de>>(from: D) -> Result<f64, D::Error> {
     let number = f64::deserialize(from)?;
     if number.is_finite() && number > 0.0 {
         return Ok(number);
     }
-    Err(de::Error::custom(format!("{number} is no number above 0")))
+    Err(de::Error::custom(format!("{number} is not a number above 0")))
 }
 
-/// There are phones for so many calls.
+/// Checks that there are enough extensions for a group.
 fn check_group(number: usize, group: Group) -> Result<(), String> {
     if number >= GROUPS_MAX {
-        return Err(format!("there are phones for {GROUPS_MAX} groups of calls"));
+        return Err(format!("at most {GROUPS_MAX} groups of calls are allowed"));
     }
     if group.count == 0 || group.count > GROUP_MAX {
         return Err(format!("a group has 1 to {GROUP_MAX} calls, not {}", group.count));
@@ -399,7 +398,7 @@ fn check_group(number: usize, group: Group) -> Result<(), String> {
     Ok(())
 }
 
-/// A bound can be exceeded, else its invariant holds whatever happens.
+/// Rejects bounds that no run could exceed, because their invariants would always hold.
 fn check_bounds(bounds: &Bounds, script: &Script) -> Result<(), String> {
     let (standing, hold_ms) = (script.standing(), u64::try_from(script.hold().as_millis()));
     let gap_max_ms = GAP_MAX_MS.min(hold_ms.unwrap_or(u64::MAX));
@@ -412,19 +411,19 @@ fn check_bounds(bounds: &Bounds, script: &Script) -> Result<(), String> {
         ("memory_growth_mb", bounds.memory_growth_mb, GROWTH_MAX_MB),
     ];
     if let Some((name, value, limit)) = limits.into_iter().find(|(_, value, limit)| value > limit) {
-        return Err(format!("{name} is {limit} here at most, not {value}: nothing would exceed it"));
+        return Err(format!("{name} must be at most {limit}: no run could exceed {value}"));
     }
     if bounds.calls_lost > 0 && bounds.calls_lost >= standing {
-        return Err(format!("calls_lost is below the {standing} standing calls, not {}", bounds.calls_lost));
+        return Err(format!("calls_lost must be below {standing} (all long calls), not {}", bounds.calls_lost));
     }
     Ok(())
 }
 
-/// Each fault has what it needs and nothing else.
+/// Checks that a step has all required parameters and no others.
 fn check(step: &Step, for_s: f64) -> Result<(), String> {
     let is_within = step.at_s >= 0.0 && step.for_s > 0.0 && step.at_s + step.for_s <= for_s;
     if !is_within {
-        return Err(format!("a fault begins and ends within the workload, which goes on for {for_s} s"));
+        return Err(format!("a fault must start and end within the workload, which lasts {for_s} s"));
     }
     let (needed, allowed) = parameters(step.fault);
     let given = [
@@ -449,7 +448,7 @@ fn check(step: &Step, for_s: f64) -> Result<(), String> {
     makes_sense(step).map_err(|why| format!("{:?} {why}", step.fault))
 }
 
-/// What is given fits together.
+/// Checks parameter values and combinations.
 fn makes_sense(step: &Step) -> Result<(), &'static str> {
     let sizes = [step.delay_ms, step.loss_percent, step.rate_kbit];
     match (step.fault, step.node, step.site) {
@@ -457,9 +456,9 @@ fn makes_sense(step: &Step) -> Result<(), &'static str> {
         (Fault::Partition, Some(_), Some(_)) => Err("takes node or site, not both"),
         (Fault::Link, ..) if sizes == [None; 3] => Err("needs delay_ms, loss_percent or rate_kbit"),
         (Fault::Link, ..) if step.loss_percent.is_some_and(|share| share > 100) => {
-            Err("loses 100 percent at most")
+            Err("needs a loss_percent of at most 100")
         }
-        // Its directory is kept before anything begins: who leads or owns calls by then is somebody else.
+        // The backup is taken before the workload starts, and roles may change before the step runs.
         (Fault::RestoredDirectory, Some(Target::Leader | Target::Follower | Target::Owner), _) => {
             Err("takes n1, n2 or n3")
         }
@@ -468,12 +467,12 @@ fn makes_sense(step: &Step) -> Result<(), &'static str> {
         {
             Err("needs a per_second above 0")
         }
-        (Fault::Random, ..) if step.faults == Some(0) => Err("draws one fault at least"),
+        (Fault::Random, ..) if step.faults == Some(0) => Err("needs at least one fault"),
         _ => Ok(()),
     }
 }
 
-/// What a fault must have, and what it may have.
+/// A fault's required and optional parameters.
 fn parameters(fault: Fault) -> (&'static [&'static str], &'static [&'static str]) {
     match fault {
         Fault::KillWorker

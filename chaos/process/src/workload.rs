@@ -1,5 +1,5 @@
-//! What goes on while faults come and go: phones that talk, call and register, and clients that write over the API. Each is
-//! a thread that keeps what it was told; none of them asks the switch whether that is true.
+//! The load that runs during the faults: phones that call and register, and API clients that write. Each runs in a
+//! thread and records the responses that it receives.
 
 mod balance;
 mod calls;
@@ -20,14 +20,14 @@ use std::thread::{Scope, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 use tandem_phones::monitor::{Sample, Watch};
 
-/// A run of phones, and who they are.
+/// A running group of phones.
 pub(crate) struct Running<'scope> {
     seen: PhonesSeen,
     watch: Watch,
     thread: ScopedJoinHandle<'scope, std::io::Result<serde_json::Value>>,
 }
 
-/// What clients were told so far.
+/// The clients' results so far.
 #[derive(Default)]
 pub(crate) struct Told {
     registrations: Mutex<Vec<Registration>>,
@@ -36,33 +36,33 @@ pub(crate) struct Told {
     stop: AtomicBool,
 }
 
-/// Everything that goes on.
+/// All threads of the workload.
 pub(crate) struct Workload<'scope> {
     phones: Vec<Running<'scope>>,
     others: Vec<ScopedJoinHandle<'scope, ()>>,
 }
 
-/// What it all came to.
+/// The result of the workload.
 pub(crate) struct Outcome {
-    /// The phones.
+    /// The observations of each phone group.
     pub(crate) phones: Vec<PhonesSeen>,
-    /// What could not be done at all.
+    /// Errors that prevented part of the workload from running.
     pub(crate) troubles: Vec<String>,
 }
 
-/// Where phones are (see [`Place::phones`](crate::network::Place::phones)): each group of standing calls is at the host of its
-/// number, from 0.
+/// Phone host numbers (see [`NetworkMode::phones`](crate::network::NetworkMode::phones)). Each group of long calls uses
+/// the host with its own number, from 0.
 const SHORT_HOST: usize = 10;
 const FLOOD_HOST: usize = 11;
 const REGISTERING_HOST: usize = 12;
 pub(crate) const STRANGERS_HOST: usize = 13;
 pub(crate) const PAYING_HOST: usize = 14;
 
-/// The standing calls are up within this.
+/// How long to wait for all long calls to be up.
 const UP: Duration = Duration::from_secs(40);
 
 impl Told {
-    /// They shall end.
+    /// Signals the clients to stop.
     pub(crate) fn stop(&self) {
         self.stop.store(true, Ordering::Relaxed);
     }
@@ -71,7 +71,7 @@ impl Told {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Puts what registering phones and clients of the API were told into the history.
+    /// Moves the registration and API results into the history.
     pub(crate) fn into_history(self, history: &mut History) {
         history.registrations = taken(self.registrations);
         history.writes = taken(self.writes);
@@ -88,7 +88,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl<'scope> Workload<'scope> {
-    /// Starts the standing calls and waits until all are up.
+    /// Starts the long calls and waits until all are up.
     pub(crate) fn begin<'env>(
         scope: &'scope Scope<'scope, 'env>,
         world: &'env World,
@@ -102,7 +102,7 @@ impl<'scope> Workload<'scope> {
         let deadline = Instant::now() + UP;
         while workload.up() < script.standing() {
             if Instant::now() > deadline || workload.phones.iter().any(|one| one.thread.is_finished()) {
-                let why = format!("{} of {} standing calls came up", workload.up(), script.standing());
+                let why = format!("{} of {} long calls came up", workload.up(), script.standing());
                 let troubles = workload.end().troubles.join("; ");
                 anyhow::bail!("{why} {troubles}");
             }
@@ -111,7 +111,7 @@ impl<'scope> Workload<'scope> {
         Ok(workload)
     }
 
-    /// Starts all the rest.
+    /// Starts the rest of the workload.
     pub(crate) fn go_on<'env>(
         &mut self,
         scope: &'scope Scope<'scope, 'env>,
@@ -128,13 +128,13 @@ impl<'scope> Workload<'scope> {
             let watch = Watch::since(clock);
             let shown = watch.clone();
             let thread = scope.spawn(move || registrations::keep_on(world, rate, told, (clock, shown)));
-            let (what, tenant) = ("phones that register".to_owned(), TOWN.name.to_owned());
+            let (what, tenant) = ("registering phones".to_owned(), TOWN.name.to_owned());
             let seen = PhonesSeen { what, tenant, ..PhonesSeen::default() };
             self.phones.push(Running { seen, watch, thread });
         }
-        // Money is at stake in each run, so that the books are judged after each.
+        // Every run has prepaid calls, so that every run checks ledger reconciliation.
         self.phones.push(calls::paid(scope, world, script, clock));
-        // A client stands still with the node that it asks: one for each node.
+        // A client blocks while its node is unresponsive, so each node gets its own client.
         let rate = script.workload.writes_per_second / 3.0;
         for client in 0..3 {
             self.others.push(scope.spawn(move || balance::keep_on(world, client, told, clock)));
@@ -144,18 +144,18 @@ impl<'scope> Workload<'scope> {
         }
     }
 
-    /// One more run of phones.
+    /// Adds a group of phones.
     pub(crate) fn add(&mut self, running: Running<'scope>) {
         self.phones.push(running);
     }
 
-    /// Standing calls that are up.
+    /// The number of long calls that are up.
     fn up(&self) -> usize {
         let standing = self.phones.iter().filter(|phones| phones.seen.are_standing);
         standing.filter_map(|phones| phones.watch.last()).map(|Sample { up, .. }| up).sum()
     }
 
-    /// Waits for the end of all.
+    /// Waits for all threads to finish.
     pub(crate) fn end(self) -> Outcome {
         let mut outcome = Outcome { phones: Vec::new(), troubles: Vec::new() };
         for Running { mut seen, watch, thread } in self.phones {
@@ -166,7 +166,7 @@ impl<'scope> Workload<'scope> {
             }
             seen.seen = watch.seen();
             if seen.tenant == SHOP.name {
-                // CDRs name what is outside by its whole number.
+                // CDRs have PSTN numbers in E.164 format.
                 seen.seen.calls.iter_mut().for_each(|call| call.to.insert(0, '+'));
             }
             outcome.phones.push(seen);

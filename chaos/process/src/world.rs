@@ -1,5 +1,4 @@
-//! The cluster under test: three node processes, made from nothing, killed, stopped, started again, and all gone when the
-//! run ends.
+//! The cluster under test: creates three node processes, kills and restarts them, and stops them when the run ends.
 
 pub(crate) mod content;
 mod process;
@@ -20,40 +19,40 @@ use std::process::{Command, Output};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// See the module.
+/// The cluster under test.
 pub(crate) struct World {
     place: Place,
     program: PathBuf,
     dir: PathBuf,
     token: String,
-    /// Phones know the nodes by addresses that outlive these.
+    /// Phones use service addresses instead of the nodes' own addresses.
     has_service: bool,
     nodes: [Mutex<Node>; 3],
 }
 
 /// One node.
 struct Node {
-    /// n1, n2, n3; one that replaces another has a name of its own.
+    /// n1, n2 or n3. A replacement node gets a new name.
     name: String,
-    /// All that were started, the last one last.
+    /// All processes started for this node, oldest first.
     processes: Vec<Process>,
 }
 
-/// Until a cluster stands that was made from nothing.
+/// How long a new cluster may take to form.
 const STANDS: Duration = Duration::from_secs(90);
-/// Until a node has applied what was acknowledged at another.
+/// How long a node may take to apply a write that another node acknowledged.
 const CAUGHT_UP: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(50);
-/// The first and the last port of each node's media.
+/// The first and last RTP port of each node.
 const RTP_PORTS: (u16, u16) = (20_000, 29_999);
 
-/// How many calls' sides a node's media has ports for: each takes two, for RTP and RTCP.
+/// The number of RTP/RTCP port pairs on each node. Each call leg uses one pair.
 pub(crate) fn rtp_port_pairs() -> f64 {
     f64::from(RTP_PORTS.1 - RTP_PORTS.0 + 1) / 2.0
 }
 
 impl World {
-    /// Makes a cluster in an empty directory, with extensions for so many calls in each group.
+    /// Creates a cluster in an empty directory, with extensions for `calls` calls in each group.
     pub(crate) fn make(
         (place, has_service): (Place, bool),
         program: &Path,
@@ -72,8 +71,8 @@ impl World {
         }
         let config = world.config(0).to_string_lossy().into_owned();
         let made = world.cli(0, &["cluster", "init", "--config", &config, "-o", "json"])?;
-        let made: Value = serde_json::from_slice(&made.stdout).context("what `cluster init` says")?;
-        made.get("admin_token").and_then(Value::as_str).context("a token")?.clone_into(&mut world.token);
+        let made: Value = serde_json::from_slice(&made.stdout).context("invalid JSON from `cluster init`")?;
+        made.get("admin_token").and_then(Value::as_str).context("no admin token")?.clone_into(&mut world.token);
         world.start(0)?;
         for index in 1..3 {
             world.join(index, 0)?;
@@ -83,31 +82,31 @@ impl World {
         fs::write(world.dir.join("apply.yaml"), content::file((calls, groups), world.carrier()))?;
         let file = world.dir.join("apply.yaml").to_string_lossy().into_owned();
         world.cli(0, &["apply", "-f", &file])?;
-        // A node that lags says 403 to a phone that it doesn't know yet.
+        // A lagging node would answer 403 to a phone that it does not know yet.
         for index in 0..3 {
             let caught_up = world.api(index).get("/v1/tenants?consistent=true", CAUGHT_UP)?;
-            anyhow::ensure!(caught_up.0 == 200, "{} has not all tenants: {caught_up:?}", world.name(index));
+            anyhow::ensure!(caught_up.0 == 200, "{} has not caught up: {caught_up:?}", world.name(index));
         }
         Ok(world)
     }
 
-    /// Where everything is.
+    /// The run's network.
     pub(crate) fn place(&self) -> &Place {
         &self.place
     }
 
-    /// The name that a node has now.
+    /// A node's current name.
     pub(crate) fn name(&self, index: usize) -> String {
         self.node(index).name.clone()
     }
 
-    /// Where a node speaks SIP.
+    /// A node's SIP address.
     pub(crate) fn sip(&self, index: usize) -> SocketAddrV4 {
         let host = if self.has_service { self.place.service(index) } else { self.place.node(index) };
         SocketAddrV4::new(host, 5060)
     }
 
-    /// Where the carrier is that takes calls to outside.
+    /// The SIP address of the carrier for outbound calls.
     pub(crate) fn carrier(&self) -> SocketAddrV4 {
         SocketAddrV4::new(self.place.phones(PAYING_HOST), 5060)
     }
@@ -136,7 +135,7 @@ impl World {
         node.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Writes what a node reads at its start.
+    /// Writes a node's `tandem.toml`.
     fn write_config(&self, index: usize) -> anyhow::Result<()> {
         let (name, host) = (self.name(index), self.place.node(index));
         let site = if index == 2 { "west" } else { "east" };
@@ -155,10 +154,10 @@ impl World {
         fs::write(self.config(index), text).with_context(|| self.config(index).display().to_string())
     }
 
-    /// Runs the command line against a node, from that node's place; it must succeed.
+    /// Runs the CLI against a node, in that node's namespace. A non-zero exit status is an error.
     pub(crate) fn cli(&self, index: usize, arguments: &[&str]) -> anyhow::Result<Output> {
         let mut words = self.place.before(index).into_iter().chain([self.program.clone().into()]);
-        let first = words.next().context("a program")?;
+        let first = words.next().context("empty command line")?;
         let output = Command::new(first)
             .args(words)
             .args(arguments)
@@ -188,7 +187,7 @@ impl World {
         Ok(())
     }
 
-    /// Lets a node that has no data join, by the word of another.
+    /// Joins a node without data to the cluster, with an invitation from node `via`.
     fn join(&self, index: usize, via: usize) -> anyhow::Result<()> {
         let deadline = Instant::now() + STANDS;
         let invite = Order {
@@ -204,7 +203,7 @@ impl World {
             });
             match token {
                 Some(token) => break token,
-                None if Instant::now() > deadline => bail!("n{} invites nobody", via + 1),
+                None if Instant::now() > deadline => bail!("n{} did not issue a join token", via + 1),
                 None => std::thread::sleep(LOOK),
             }
         };
@@ -218,7 +217,7 @@ impl World {
         Ok(())
     }
 
-    /// Puts a new node in the place of one that can't come back, as `deploy/runbooks/node-lost.md` says.
+    /// Replaces a permanently lost node with a new one, following `deploy/runbooks/node-lost.md`.
     pub(crate) fn replace(&self, index: usize) -> anyhow::Result<()> {
         let via = (index + 1) % 3;
         let lost = self.name(index);
@@ -230,24 +229,24 @@ impl World {
         self.start(index)
     }
 
-    /// The process that speaks SIP, if it runs.
+    /// The pid of the node's worker, if it is running.
     pub(crate) fn worker(&self, index: usize) -> Option<u32> {
         let text = fs::read_to_string(self.folder(index).join("tandem.pid")).ok()?;
         let pid = text.trim().parse().ok()?;
         is_alive(pid).then_some(pid)
     }
 
-    /// The process that waits for it.
+    /// The pid of the node's watchdog, which is the worker's parent.
     pub(crate) fn guard(&self, index: usize) -> Option<u32> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.worker(index)?)).ok()?;
         status.lines().find_map(|line| line.strip_prefix("PPid:"))?.trim().parse().ok()
     }
 
-    /// Gives the fault switch of a node's test build an order.
+    /// Sends a command to the fault injection socket of a node's test build.
     pub(crate) fn order(&self, index: usize, order: &str) -> anyhow::Result<()> {
         let path = self.data(index).join("faults.sock");
         let mut stream = UnixStream::connect(&path).with_context(|| {
-            format!("{}: the nodes must be test builds (--features faults) that run", path.display())
+            format!("{}: the node must be a running test build (--features faults)", path.display())
         })?;
         stream.set_read_timeout(Some(Duration::from_secs(2)))?;
         writeln!(stream, "{order}")?;
@@ -255,7 +254,7 @@ impl World {
         let read = BufReader::new(stream).read_line(&mut answer);
         match (read, answer.trim()) {
             (_, "done") => Ok(()),
-            // The process ends in the middle of this one.
+            // This command kills the process before it can answer.
             _ if order.starts_with("power") => Ok(()),
             (read, said) => {
                 bail!("{order}: {said} {}", read.err().map(|e| e.to_string()).unwrap_or_default())
@@ -263,7 +262,7 @@ impl World {
         }
     }
 
-    /// What a node says of the cluster.
+    /// The cluster status according to a node.
     pub(crate) fn status(&self, index: usize) -> Option<Value> {
         let (200, body) = self.api(index).get("/v1/cluster", Duration::from_secs(1)).ok()? else {
             return None;
@@ -271,7 +270,7 @@ impl World {
         serde_json::from_str(&body).ok()
     }
 
-    /// Waits until all three nodes vote, are up, have applied the same and take calls.
+    /// Waits until all three nodes are up, are voters and are ready for calls.
     pub(crate) fn await_whole(&self, wait: Duration) -> anyhow::Result<()> {
         let deadline = Instant::now() + wait;
         while !self.is_whole() {
@@ -301,7 +300,7 @@ fn shows_whole(status: &Value) -> bool {
     nodes.len() == 3 && nodes.iter().all(|node| text(node, "state") == "up" && votes(node))
 }
 
-/// Whether a process runs, or waits only to be asked after.
+/// Whether a process exists and is not a zombie.
 pub(crate) fn is_alive(pid: u32) -> bool {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     let state = stat.rsplit_once(") ").and_then(|(_, rest)| rest.chars().next());

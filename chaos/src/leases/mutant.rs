@@ -1,24 +1,24 @@
-//! Rules of leases broken on purpose.
+//! Planted bugs in the lease protocol, which the simulation must detect.
 
 use tandem_state::{Batch, Command, State};
 
-/// A broken rule.
+/// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mutant {
-    /// All rules hold.
+    /// No bug.
     None,
-    /// A renewal without an answer is sent again as the same command, and counts from when it was sent last.
+    /// An unanswered renewal is resent as the same command, and the lease counts from the last send.
     RenewalDeduplicated,
-    /// A lease counts from when its renewal was applied.
+    /// A lease counts from when its renewal was applied, instead of from when it was sent.
     CountedFromTheReply,
-    /// A lease ends whatever was renewed since.
+    /// An expiry ends a lease even if it was renewed in the meantime.
     ExpiryWithoutCompareAndSet,
-    /// The leader takes for committed what it has only written down.
+    /// The leader treats an entry as committed as soon as it has written it.
     AcknowledgedBeforeSync,
 }
 
 impl Mutant {
-    /// The entry as a replica without compare-and-set understands it.
+    /// Rewrites an entry to the effect that it would have without compare-and-set.
     pub(crate) fn read(self, state: &State, batch: &Batch) -> Batch {
         let mut batch = batch.clone();
         if self == Mutant::ExpiryWithoutCompareAndSet {

@@ -1,4 +1,4 @@
-//! One simulated node: its clock, its process, its replica and the machines of its lease.
+//! One simulated node: its clock, process, replica and lease machines.
 
 use std::collections::BTreeMap;
 
@@ -7,35 +7,35 @@ use tandem_state::{Applied, Batch, Command, Incarnation, NodeId, State};
 
 use super::Mutant;
 
-/// As a cluster begins with them.
+/// The lease timing of a new cluster.
 pub(crate) const TERMS: Terms =
     Terms { lease_ms: 1_800, renew_ms: 400, margin_ms: 200, election_ms: 700, commit_ms: 250 };
 
-/// A node.
+/// A simulated node.
 pub(crate) struct Node {
     pub(crate) id: NodeId,
     pub(crate) incarnation: Incarnation,
     pub(crate) up: bool,
-    /// Its process is stopped until then; its clock goes on.
+    /// The process is paused until this time. Its clock keeps running.
     pub(crate) paused_until_ms: u64,
     pub(crate) slow_until_ms: u64,
-    /// It hears nothing of the log until then, nor the log of it.
+    /// The node is partitioned from the Raft log until this time.
     pub(crate) cut_until_ms: u64,
-    /// Its disk is full until then: it applies nothing, and says and hears all else.
+    /// The disk is full until this time. The node applies nothing, but still sends and receives.
     pub(crate) full_until_ms: u64,
     pub(crate) state: State,
-    /// How often its timers were set: an older one that fires means nothing.
+    /// Incremented whenever the timer is set. A timer of an older generation is ignored.
     pub(crate) armed: u64,
     pub(crate) held: bool,
     holder: Holder,
     watcher: Watcher,
-    /// Boot time when the world began, and its speed in parts of a million.
+    /// The clock's value at the start of the simulation. `speed_ppm` is its rate in parts per million.
     boot_ms: u64,
     speed_ppm: u64,
     mutant: Mutant,
-    /// By [`Mutant::RenewalDeduplicated`]: the attempt that is sent, and the last one that it stands for.
+    /// For [`Mutant::RenewalDeduplicated`]: maps the attempt number that is sent to the latest attempt it stands for.
     same_as: BTreeMap<u64, u64>,
-    /// By [`Mutant::CountedFromTheReply`].
+    /// For [`Mutant::CountedFromTheReply`]: the last applied attempt and its wrong deadline.
     from_reply: Option<(u64, u64)>,
 }
 
@@ -63,12 +63,12 @@ impl Node {
         }
     }
 
-    /// This node's clock at a real instant.
+    /// This node's clock at an instant of real time.
     pub(crate) fn clock(&self, real_ms: u64) -> u64 {
         self.boot_ms + real_ms * self.speed_ppm / 1_000_000
     }
 
-    /// The real time that a span of its clock takes.
+    /// Converts a duration on this node's clock to real time.
     pub(crate) fn real_span(&self, span_ms: u64) -> u64 {
         (span_ms * 1_000_000).div_ceil(self.speed_ppm)
     }
@@ -77,12 +77,12 @@ impl Node {
         self.up && self.incarnation == incarnation
     }
 
-    /// Whether the other nodes hear of it.
+    /// Whether the other nodes can reach this node.
     pub(crate) fn is_heard(&self, real_ms: u64) -> bool {
         self.up && self.paused_until_ms <= real_ms && self.cut_until_ms <= real_ms
     }
 
-    /// A new process, which knows its replica and nothing else.
+    /// Starts a new process, which keeps only the replica.
     pub(crate) fn restart(&mut self, real_ms: u64) {
         self.incarnation.0 += 1;
         (self.up, self.paused_until_ms, self.held) = (true, 0, false);
@@ -101,7 +101,7 @@ impl Node {
         applied
     }
 
-    /// Tells the machines what the replica says now.
+    /// Passes the replica's current state to the lease machines.
     fn tell(&mut self, real_ms: u64) {
         let standing = Standing::of(&self.state, self.id, self.incarnation);
         self.told(real_ms, standing);
@@ -109,7 +109,7 @@ impl Node {
         self.watcher.applied(now_ms, &self.state);
     }
 
-    /// What the log says of this node, or what the mutant takes for it.
+    /// Passes this node's lease status to the holder, as altered by the mutant.
     pub(crate) fn told(&mut self, real_ms: u64, mut standing: Standing) {
         let now_ms = self.clock(real_ms);
         if let Standing::Leased { attempt, epoch, stands } = &mut standing {
@@ -142,7 +142,7 @@ impl Node {
         }
     }
 
-    /// What is due now, and the clock's next deadline.
+    /// Returns the commands that are due, and the time until the next deadline on this node's clock.
     pub(crate) fn due(&mut self, real_ms: u64) -> (Vec<Command>, Option<u64>) {
         let now_ms = self.clock(real_ms);
         self.watcher.own_lease(now_ms, self.belief().holds(now_ms));

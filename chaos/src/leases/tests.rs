@@ -1,7 +1,7 @@
 use super::*;
 use crate::seeds::{repeated, seeds};
 
-/// Seeds of an ordinary test run.
+/// The number of seeds in a normal test run.
 const SEEDS: u64 = 300;
 
 fn all_hold(options: Options) -> Report {
@@ -25,7 +25,7 @@ fn all_hold(options: Options) -> Report {
 fn no_lease_overlaps_its_successor_whatever_goes_wrong() {
     let sum = all_hold(Options::default());
     let tame = sum.expired < 500 || sum.lapses < 500 || sum.renewals < 10_000;
-    assert!(repeated().is_some() || !tame, "the faults are too tame to prove anything: {sum:?}");
+    assert!(repeated().is_some() || !tame, "the faults are too mild to prove anything: {sum:?}");
 }
 
 #[test]
@@ -49,12 +49,12 @@ fn a_seed_repeats_exactly() {
     }
 }
 
-/// A mutant must be caught by the ordinary seeds.
+/// Asserts that one of the normal seeds detects the mutant.
 fn caught(mutant: Mutant) {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
             println!("{mutant:?} is caught by seed {seed}: {}", failure.what);
-            assert!(failure.what.contains("believes in epoch"), "{}", failure.what);
+            assert!(failure.what.contains("holds lease epoch"), "{}", failure.what);
             return;
         }
     }

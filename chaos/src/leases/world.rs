@@ -1,5 +1,5 @@
-//! The loop: happenings in real time, seen by each node on its own clock. What nodes do besides keeping their leases is
-//! their [`Work`].
+//! The event loop. Events are scheduled in real time, and each node sees them on its own clock. A [`Work`] adds what
+//! nodes do besides renewing their leases.
 
 mod checks;
 mod faults;
@@ -22,33 +22,33 @@ use crate::scheduler::Agenda;
 use crate::world::Random;
 pub(crate) use work::{Idle, Work};
 
-/// Something that will happen.
+/// A scheduled simulation event.
 pub(crate) enum Happening<H> {
-    /// A node looks what is due; of several timers only the last that was set counts.
+    /// A node's timer fires. Only the latest timer generation counts.
     Look(NodeId, Incarnation, u64),
-    /// A proposal reaches a node, which may lead.
+    /// A proposal reaches a node, which may no longer be the leader.
     Arrive(NodeId, Box<Proposal>),
-    /// A node hears that its attempt was committed.
+    /// A node learns that its renewal was committed.
     Committed(NodeId, Incarnation, u64),
-    /// A node hears that its attempt found no leader.
+    /// A node learns that its renewal reached no leader.
     Failed(NodeId, Incarnation, u64),
-    /// The leader of a term commits what it gathered.
+    /// The leader of this term commits its pending proposals.
     Commit(u64),
-    /// A replica applies what there is.
+    /// A replica applies its next entry.
     Advance(NodeId),
-    /// Somebody becomes leader.
+    /// An election for this term is held.
     Elect(u64),
-    /// A process starts again.
+    /// A node's process restarts.
     Restart(NodeId),
-    /// Says that it started until the log has it.
+    /// A node proposes `NodeStarted`, and repeats that until it is applied.
     Announce(NodeId, Incarnation),
-    /// Chance strikes.
+    /// A random fault is injected.
     Fault,
-    /// Something of the nodes' work.
+    /// An event of the [`Work`].
     Work(H),
 }
 
-/// Where a node's own commands are numbered from, apart from those of its work.
+/// The first sequence number of a node's own commands, far above those of its [`Work`].
 const OWN_SEQ: u64 = 1_000_000;
 
 pub(crate) struct World<W: Work> {
@@ -59,7 +59,7 @@ pub(crate) struct World<W: Work> {
     pub(crate) work: W,
     office: Office,
     pub(crate) log: Vec<Batch>,
-    /// What the first replica that got there made of each entry.
+    /// The result of each entry on the first replica that applied it.
     pub(crate) made: Vec<Applied>,
     seq: u64,
     pub(crate) report: Report,
@@ -74,7 +74,7 @@ impl<W: Work> World<W> {
         let made =
             log.iter().zip(1..).map(|(entry, position)| state.apply_unchecked(position, entry)).collect();
         let mut node = |number| {
-            // Two of them differ by less than the bound.
+            // Any two clocks differ by less than the allowed drift.
             let (boot_ms, speed_ppm) = (random.between(0, 1_000_000), random.between(995_100, 1_004_900));
             (NodeId(number), Node::new(number, state.clone(), boot_ms, speed_ppm, options.mutant))
         };
@@ -122,7 +122,7 @@ impl<W: Work> World<W> {
     }
 
     pub(crate) fn node(&mut self, id: NodeId) -> &mut Node {
-        self.nodes.get_mut(&id).expect("only nodes of this world are named in it")
+        self.nodes.get_mut(&id).expect("unknown node id")
     }
 
     fn happen(&mut self, happening: Happening<W::Happening>) -> Result<(), String> {
@@ -144,7 +144,7 @@ impl<W: Work> World<W> {
 
     // ---- nodes ----
 
-    /// Sets a node's timer for now: what it was told may have brought something forward.
+    /// Fires a node's timer soon, because new input may have moved its deadline forward.
     fn wake(&mut self, id: NodeId, within_ms: u64) {
         let node = self.node(id);
         node.armed += 1;
@@ -170,13 +170,13 @@ impl<W: Work> World<W> {
         self.after(span, span + 5, Happening::Look(id, incarnation, armed));
     }
 
-    /// One try, to whom this node takes for the leader.
+    /// Sends a command to the leader once, without retries.
     fn send_own(&mut self, id: NodeId, command: Command) {
         let proposal = self.proposal(id, command);
         self.send_proposal(proposal);
     }
 
-    /// A proposal goes to the leader; it may be late, doubled or lost.
+    /// Sends a proposal to the leader. It may be delayed, duplicated or lost.
     pub(crate) fn send_proposal(&mut self, proposal: Proposal) {
         let (id, now_ms) = (proposal.origin.node, self.agenda.now_ms());
         if self.node(id).cut_until_ms > now_ms {
@@ -243,7 +243,7 @@ impl<W: Work> World<W> {
         if self.random.chance(500) {
             let snapshot = self.node(id).state.encode_snapshot();
             self.node(id).state = State::decode_snapshot(&snapshot, Rules(NEWEST_APPLY_VERSION))
-                .expect("what was written is read");
+                .expect("a snapshot must decode");
         }
         self.node(id).restart(now_ms);
         let incarnation = self.node(id).incarnation;
@@ -277,7 +277,7 @@ impl<W: Work> World<W> {
         }
     }
 
-    /// [`Mutant::AcknowledgedBeforeSync`]: what the leader wrote down is applied there already, as far as it can tell.
+    /// For [`Mutant::AcknowledgedBeforeSync`]: the leader treats its own renewal as applied on arrival.
     fn believed_before_sync(&mut self, leader: NodeId, proposal: &Proposal) {
         let now_ms = self.agenda.now_ms();
         let Command::Renew { node_epoch, attempt, .. } = proposal.command else { return };
@@ -332,12 +332,12 @@ impl<W: Work> World<W> {
         }
         let at = usize::try_from(node.state.position).unwrap_or(usize::MAX);
         let Some(entry) = self.log.get(at).cloned() else { return Ok(()) };
-        let node = self.nodes.get(&id).expect("it applies");
+        let node = self.nodes.get(&id).expect("unknown node id");
         let read = self.work.read(&node.state, &entry);
         let applied = self.node(id).apply(now_ms, &read);
         match self.made.get(at) {
             Some(made) if *made != applied => {
-                return Err(format!("n{id} made something else of entry {at} than the first"));
+                return Err(format!("n{id} applied entry {at} differently from the first replica"));
             }
             Some(_) => {}
             None => {
@@ -381,7 +381,7 @@ impl<W: Work> World<W> {
         }
     }
 
-    /// The leader loses its office, and with it what it had not committed.
+    /// Removes the leader. Its uncommitted proposals are lost.
     fn depose(&mut self) {
         if self.office.depose().is_none() {
             return;
@@ -391,7 +391,7 @@ impl<W: Work> World<W> {
     }
 }
 
-/// All nodes have said that they can follow the rules of leases, and these are in force.
+/// The first entry: all nodes have started, and the newest state machine version is active.
 fn genesis(count: u64, more: Vec<Command>) -> Batch {
     let proposal = |node: u64, seq, command| {
         let origin = Origin { node: NodeId(node), incarnation: Incarnation(1), seq, low_water: 0 };

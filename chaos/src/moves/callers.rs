@@ -1,4 +1,4 @@
-//! Who calls whom, and what their phones hear.
+//! Creates calls between phones, and delivers messages to the phones.
 
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallId, NodeId, State};
@@ -7,7 +7,7 @@ use tandem_switching::call::Input;
 use super::phone::{Dialog, Phone, Sent, Stage};
 use super::work::{Happens, Sim, ToNode};
 
-/// Phones of a run at most: their numbers end an address.
+/// The most phones in a run. A phone's index is the last octet of its address.
 pub(super) const PHONES_MAX: usize = 200;
 
 impl Sim {
@@ -43,7 +43,7 @@ impl Sim {
         self.happens(60, 250, Happens::Call(caller));
     }
 
-    /// A phone calls the next one, once both are registered.
+    /// Makes a phone call the next phone, once both are registered.
     pub(super) fn call(&mut self, caller: usize) {
         let pair = self.work.phones.get(caller..caller + 2).unwrap_or_default();
         let Some(callee) = pair.last().map(|phone| phone.number.clone()) else { return };
@@ -60,7 +60,7 @@ impl Sim {
         }
     }
 
-    /// A phone whose other end still talks is not left alone.
+    /// Delivers a message to a phone. Fails if that ends a call in which neither party has hung up.
     pub(super) fn phone_hears(&mut self, nth: usize, from: NodeId, message: &Message) -> Result<(), String> {
         let talks = |sim: &Sim| {
             let dialog = sim.work.phones.get(nth)?.dialog(message.call_id())?;
@@ -75,7 +75,7 @@ impl Sim {
         }
         match talked {
             Some(call) if talks(self).is_none() => Err(format!(
-                "at {} ms call {call} ends for {} by {} {} of n{from} while both talk",
+                "at {} ms call {call} ends for {} by {} {} of n{from} while both parties are connected",
                 self.agenda.now_ms(),
                 self.work.phones.get(nth).map_or("", |phone| &phone.number),
                 message.status().unwrap_or_default(),
@@ -104,10 +104,10 @@ impl Sim {
         }
     }
 
-    /// The log as who has applied most of it knows it.
+    /// The state of the most advanced replica.
     fn newest(&self) -> &State {
         let newest = self.nodes.values().map(|node| &node.state).max_by_key(|state| state.position);
-        newest.expect("a world has nodes")
+        newest.expect("the simulation has no nodes")
     }
 
     fn dialogs_of(&self, call: CallId) -> impl Iterator<Item = (bool, &Dialog)> {
@@ -127,8 +127,8 @@ impl Sim {
         talks(true) && talks(false)
     }
 
-    /// A node that has a call whose media goes elsewhere, and that is another's by the log, hears nothing of it; a real one
-    /// takes that for the end after a while.
+    /// Models media timeouts. A stale owner receives no RTP once the call's media has moved to the new owner, and
+    /// eventually treats that as the end of the call.
     pub(super) fn listen(&mut self) {
         self.happens(700, 1_000, Happens::Listen);
         let newest = self.newest();
@@ -147,7 +147,7 @@ impl Sim {
         }
     }
 
-    /// Once there is peace, everybody has talked enough, and no node is emptied.
+    /// When the faults stop, schedules a hangup for every phone and undrains all nodes.
     pub(super) fn keep_peace(&mut self) {
         if !self.is_peace() || self.work.calm {
             return;

@@ -1,4 +1,4 @@
-//! What the log may not say, and what must be left after peace: nothing but one CDR of each call.
+//! Checks on the log's events, and on the final state: one CDR per call must be all that remains.
 
 use tandem_state::archive::Fact;
 use tandem_state::{Applied, EventKind, NodeId};
@@ -7,7 +7,7 @@ use super::work::Sim;
 use crate::oracle::{Ownership, Verdict, check};
 
 impl Sim {
-    /// Of each entry, what the first replica that applies it makes of it.
+    /// Checks and records the result of an entry on the first replica that applies it.
     pub(super) fn log_seen(&mut self, now_ms: u64, id: NodeId, applied: &Applied) -> Result<(), String> {
         let position = self.state(id).position;
         if position <= self.work.witness.seen {
@@ -34,7 +34,7 @@ impl Sim {
                 }
                 EventKind::CallEnded(facts, cause) if self.both_talk(facts.id) => {
                     return Err(format!(
-                        "at {now_ms} ms the log ends call {} of n{} ({cause:?}) while both talk",
+                        "at {now_ms} ms the log ends call {} of n{} ({cause:?}) while both parties are connected",
                         facts.id, facts.node
                     ));
                 }
@@ -49,27 +49,28 @@ impl Sim {
         Ok(())
     }
 
-    /// There was peace.
+    /// Checks the final state after the fault-free period.
     pub(super) fn all_is_over(&self) -> Result<(), String> {
         let mut hashes = Vec::new();
         for (id, node) in &self.nodes {
             if let Some(call) = node.state.calls.active.values().next() {
-                return Err(format!("after a time of peace n{id} has a call in the log: {call:?}"));
+                return Err(format!("after the fault-free period n{id} has a call in the log: {call:?}"));
             }
             let held = self.work.processes.get(id).and_then(|process| process.calls.values().next());
             if let Some(held) = held {
-                return Err(format!("after a time of peace n{id} still has {:?}", held.machine));
+                return Err(format!("after the fault-free period n{id} still has {:?}", held.machine));
             }
             hashes.push((node.state.position, node.state.hash()));
         }
-        // One may be an entry behind; that each makes the same of each entry is seen as they apply it.
+        // A replica may be one entry behind, so only hashes at equal positions are compared. The result of each entry
+        // was already compared when it was applied.
         hashes.sort_unstable();
         hashes.dedup();
         if hashes.iter().zip(hashes.iter().skip(1)).any(|(one, other)| one.0 == other.0) {
             return Err(format!("replicas differ: {hashes:?}"));
         }
         if let Some(phone) = self.work.phones.iter().find(|phone| !phone.is_idle()) {
-            return Err(format!("after a time of peace a phone is not idle: {phone:#?}"));
+            return Err(format!("after the fault-free period a phone is not idle: {phone:#?}"));
         }
         self.one_cdr_each()?;
         self.ownership_is_linearizable()
@@ -83,7 +84,7 @@ impl Sim {
                 Some([answered]) if *answered || !talked => {}
                 other => {
                     return Err(format!(
-                        "call {call}, in which two talked: {talked}, has the CDRs {other:?}"
+                        "call {call} (connected: {talked}) has the CDRs {other:?}"
                     ));
                 }
             }
@@ -94,7 +95,7 @@ impl Sim {
     fn ownership_is_linearizable(&self) -> Result<(), String> {
         for (call, history) in &self.work.witness.histories {
             if check::<Ownership>(history) != Verdict::Linearizable {
-                return Err(format!("no order explains who spoke for call {call}: {history:?}"));
+                return Err(format!("the ownership of call {call} is not linearizable: {history:?}"));
             }
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! The real machines that decide for a node, and what they are told that it knows.
+//! A node's real decision machines, and the context that the simulation gives them.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -23,14 +23,15 @@ use super::process::Owned;
 use super::work::{Sim, flow};
 use crate::world::Random;
 
-/// Who decides at a node.
+/// The decision machines of a node.
 pub(super) struct Deciders<'a> {
     pub(super) endpoint: &'a mut Endpoint,
     pub(super) reception: &'a mut Reception,
     pub(super) errands: &'a mut BTreeMap<u64, Box<dyn Errand>>,
 }
 
-/// The rest of a process. It hears a quorum as long as it believes so: its lease ends soon after.
+/// The rest of the process, as the machines see it. It always reports a quorum: a node that loses the quorum loses its
+/// lease soon after.
 struct Rest<'a> {
     calls: &'a BTreeMap<CallId, Owned>,
     dialogs: &'a BTreeMap<DialogId, CallId>,
@@ -89,7 +90,7 @@ impl Surroundings for Rest<'_> {
 }
 
 impl Sim {
-    /// Has those who decide for a node do something, by what it knows now.
+    /// Runs a closure with a node's decision machines and its current context.
     pub(super) fn decide<T>(
         &mut self,
         id: NodeId,
@@ -97,8 +98,8 @@ impl Sim {
     ) -> T {
         let (now, lease) = (self.now(id), self.lease(id));
         let here = Here { node: id, udp: vec![flow(id, ([192, 0, 2, 1], 5060).into()).local] };
-        let node = self.nodes.get(&id).expect("only nodes of this world are named in it");
-        let process = self.work.processes.get_mut(&id).expect("only of nodes that run");
+        let node = self.nodes.get(&id).expect("unknown node id");
+        let process = self.work.processes.get_mut(&id).expect("the node is not running");
         let (calls, dialogs, random) = (&process.calls, &process.dialogs, &process.random);
         let rest = Rest { calls, dialogs, is_draining: process.draining, random };
         let known = Known { now, view: &node.state, here: &here, lease, around: &rest };
@@ -114,13 +115,13 @@ impl Sim {
         }
     }
 
-    /// What a node believes of its lease.
+    /// A node's own view of its lease.
     pub(super) fn lease(&self, id: NodeId) -> Lease {
         let holds = self.holds(id) || self.work.mutant == Mutant::AuthorityNotAsked;
         Lease { epoch: self.lease_epoch(id), holds }
     }
 
-    /// The lease under which a node has a call.
+    /// The lease epoch under which a node owns a call.
     pub(super) fn lease_of(&self, id: NodeId, call: &Call) -> NodeEpoch {
         match self.work.mutant {
             Mutant::AuthorityNotAsked => self.lease_epoch(id).unwrap_or(call.node_epoch()),

@@ -1,5 +1,5 @@
-//! Between a node and the log: its proposals and their outcomes, and what it does about what happened. What that is, is decided
-//! by [`tandem_switching::failover::follower`] and [`tandem_switching::failover::takeover`].
+//! Connects a node to the log: sends its proposals, delivers their outcomes, and reacts to applied events as
+//! [`tandem_switching::failover::follower`] and [`tandem_switching::failover::takeover`] decide.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ impl Sim {
         self.retry(id, seq);
     }
 
-    /// Sends a proposal, and again until it is answered or given up.
+    /// Sends a proposal, and schedules retries until it is answered or times out.
     pub(super) fn retry(&mut self, id: NodeId, seq: u64) {
         let Some(mut proposal) = self.process(id).client.to_send(seq) else { return };
         proposal.idempotency = proposal::once(&proposal.command);
@@ -40,7 +40,7 @@ impl Sim {
         self.node_happens(150, 400, id, ToNode::Retry(seq));
     }
 
-    /// The log answered, or nobody did in time.
+    /// Delivers a proposal's outcome. `None` means that it timed out.
     pub(super) fn outcome(&mut self, id: NodeId, seq: u64, outcome: Option<Outcome>) {
         let process = self.process(id);
         if process.client.answered(seq).is_none() {
@@ -69,9 +69,9 @@ impl Sim {
         }
     }
 
-    // ---- what happened ----
+    // ---- applied events ----
 
-    /// The replica applied an entry: who waits for an outcome hears it, and the events are followed, both a little later.
+    /// Called after a replica applied an entry. Delivers its outcomes and events to the node after a short delay.
     pub(super) fn log_applied(&mut self, id: NodeId, entry: &Batch, applied: &Applied) -> Result<(), String> {
         let now_ms = self.agenda.now_ms();
         self.log_seen(now_ms, id, applied)?;
@@ -114,7 +114,7 @@ impl Sim {
         orders.into_iter().for_each(|order| self.obey(id, order));
     }
 
-    /// Makes this node's calls those that the log says.
+    /// Reconciles this node's calls with the replicated state.
     fn reconcile(&mut self, id: NodeId) {
         let recorded = self.process(id).calls.iter().filter(|(_, owned)| owned.machine.is_recorded());
         let present = Present { recorded: recorded.map(|(call, _)| *call).collect(), bindings: Vec::new() };
@@ -124,9 +124,9 @@ impl Sim {
 
     fn obey(&mut self, id: NodeId, order: Order) {
         match order {
-            // Bindings have no machines here.
+            // This simulation has no registration machines.
             Order::Hold(_) | Order::LetGo(_) | Order::Close(_) => {}
-            // Nobody has one in this world.
+            // This simulation has no scheduled calls.
             Order::Call(..) | Order::HangUp(_) => {}
             Order::CameBack(binding) => {
                 self.tell_calls(id, |known, call| takeover::came_back(known, call, &binding));
@@ -164,7 +164,7 @@ impl Sim {
         }
     }
 
-    /// The log gave calls to others, or ended them.
+    /// Drops calls that the log has moved to another node or ended.
     fn lose_calls(&mut self, id: NodeId, calls: &[CallId]) {
         let now = self.now(id);
         let mut dialogs = BTreeSet::new();
@@ -182,7 +182,7 @@ impl Sim {
         self.process(id).forget_finished();
     }
 
-    /// Goes on with a call that is this node's since the log said so.
+    /// Resumes a call that the log has assigned to this node.
     fn take_over(&mut self, id: NodeId, call: CallId, is_proven: bool) {
         let is_own = |sim: &Sim| sim.state(id).calls.active.get(&call).is_some_and(|call| call.owner == id);
         if !is_own(self) || self.process(id).calls.contains_key(&call) {
@@ -211,7 +211,7 @@ impl Sim {
         self.run_errand(id, Box::new(errand));
     }
 
-    // ---- emptying ----
+    // ---- draining ----
 
     pub(super) fn order_drain(&mut self, id: NodeId, on: bool) {
         self.propose(id, Command::Drain { node: id, on, reason: String::new() }, Asked::Nobody);
@@ -225,7 +225,7 @@ impl Sim {
         }
     }
 
-    /// `actors::drain`: asks each call to go, and again later.
+    /// Models `actors::drain`: starts a handover of each call, and repeats that later.
     pub(super) fn hand_over(&mut self, id: NodeId) {
         if !self.process(id).draining {
             return;

@@ -1,31 +1,31 @@
-//! Rules of calls that move, broken on purpose.
+//! Planted bugs in call failover, which the simulation must detect.
 
 use tandem_state::{Batch, CallEpoch, Command, State};
 
-/// A broken rule.
+/// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mutant {
-    /// All rules hold.
+    /// No bug.
     None,
-    /// What a node says leaves whether or not its lease holds.
+    /// A node sends messages without checking its lease.
     AuthorityNotAsked,
-    /// Authority is asked for the node alone, and not for the call.
+    /// Fencing checks the node's lease, but not whether the node owns the call.
     LeaseAloneAsked,
-    /// Authority is asked when a message is made, not when it leaves.
+    /// Fencing is checked when a message is created, not when it is sent.
     AuthorityAskedTooEarly,
-    /// A call that is handed over is not silenced meanwhile.
+    /// A call is not frozen during its handover.
     FreezeLeftOut,
-    /// Who takes a call over counts on in the block of numbers of its first owner.
+    /// A new owner reuses the first owner's CSeq range.
     NumbersReused,
-    /// A call ends whoever says so, under whichever epoch, and fenced nodes say so too.
+    /// `EndCall` is accepted from any node under any epoch, and fenced nodes propose it too.
     EndOfAnyEpoch,
 }
 
-/// Numbers of proposals as no node gives them.
+/// A base for sequence numbers that no node uses.
 const SEQ: u64 = 1 << 40;
 
 impl Mutant {
-    /// The entry as a replica understands it.
+    /// Rewrites an entry so that a stale `EndCall` appears to come from the current owner.
     pub(super) fn read(self, state: &State, batch: &Batch) -> Batch {
         let mut batch = batch.clone();
         if self != Mutant::EndOfAnyEpoch {
@@ -44,12 +44,12 @@ impl Mutant {
         batch
     }
 
-    /// The ownership by which the numbers of a call that comes here are chosen.
+    /// The epoch from which a new owner derives its CSeq range.
     pub(super) fn numbered(self, epoch: CallEpoch) -> CallEpoch {
         if self == Mutant::NumbersReused { CallEpoch(1) } else { epoch }
     }
 
-    /// A command of a call as it goes to the log, where the machine knows no better than [`Mutant::numbered`].
+    /// Restores the true epoch in a proposal, because the call machine only knows the one from [`Mutant::cseq_epoch`].
     pub(super) fn proposed(self, had: CallEpoch, mut command: Command) -> Command {
         if self != Mutant::NumbersReused {
             return command;

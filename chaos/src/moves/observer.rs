@@ -1,5 +1,5 @@
-//! What phones heard, and what of it no phone may hear: two nodes under one epoch, a former owner after its successor, a
-//! number twice or smaller than before.
+//! Checks the messages that reach the phones. Violations are two nodes acting under one epoch, a former owner acting
+//! after its successor, and a CSeq that repeats or decreases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,32 +12,32 @@ use tandem_switching::call::epoch_of_cseq;
 use super::wire::Packet;
 use crate::oracle::{Operation, OwnershipOp, OwnershipSaid};
 
-/// What was done to one call.
+/// The ownership operations on one call.
 pub(super) type History = Vec<Operation<OwnershipOp, OwnershipSaid>>;
 
-/// What nodes asked in one dialog, by number.
+/// The requests that nodes sent in one dialog, by CSeq.
 type Asked = BTreeMap<u32, Message>;
 
-/// Who looks at everything.
+/// The global observer of a run.
 #[derive(Debug, Default)]
 pub(super) struct Witness {
     legs: BTreeMap<LegId, CallId>,
-    /// Who spoke for each call under each epoch, and since when.
+    /// For each call and epoch, the node that acted and when it first did.
     spoke: BTreeMap<CallId, BTreeMap<CallEpoch, (NodeId, u64)>>,
     asked: BTreeMap<String, Asked>,
-    /// The greatest number that each node made in a dialog under an epoch, and the first that was not greater.
+    /// The requests that each node created per dialog and epoch. `cseq_violation` is the first that had a lower CSeq.
     made: BTreeMap<(String, NodeId, Option<CallEpoch>), Asked>,
     fell: Option<String>,
-    /// How often each node made an answer to a request, by its Via.
+    /// How often each node created a response to a request, keyed by the top Via.
     answered: BTreeMap<(String, NodeId), u32>,
     pub(super) histories: BTreeMap<CallId, History>,
-    /// Entries that some replica has applied.
+    /// The highest log position that any replica has applied.
     pub(super) seen: u64,
     pub(super) created: BTreeSet<CallId>,
-    /// Legs that the log has joined: of a phone that answered when its node was lost, the log may never hear.
+    /// Legs that the log has bridged. A leg that answered while its node was lost may never reach the log.
     pub(super) joined: BTreeSet<LegId>,
     pub(super) cdrs: BTreeMap<CallId, Vec<bool>>,
-    /// Calls in which both phones talked.
+    /// Calls in which both phones were connected.
     pub(super) talked: BTreeSet<CallId>,
     pub(super) acts: usize,
 }
@@ -51,7 +51,7 @@ impl Witness {
         self.legs.get(&leg).copied()
     }
 
-    /// A call becomes a node's, between two instants; without the latter, nobody heard of it.
+    /// Records that a node took a call between two instants. Without `completed`, the outcome is unknown.
     pub(super) fn takes(
         &mut self,
         call: CallId,
@@ -69,7 +69,7 @@ impl Witness {
         }
     }
 
-    /// A message leaves that a phone will hear. What one node sends by way of another counts from when its maker let it go.
+    /// Checks a message that will reach a phone. A relayed message counts from when its originating node released it.
     pub(super) fn left(
         &mut self,
         heard_ms: u64,
@@ -81,7 +81,7 @@ impl Witness {
         if is_numbered(message) {
             self.number_rises(packet, by_way_of)?;
         }
-        // A copy of a request is given the answer that was made before.
+        // A retransmitted request gets the cached response.
         let made = self.answered.get(&(message.via_top_text().to_owned(), by));
         let is_copy = is_answer(message) && made.is_some_and(|made| *made > 1);
         let Some((call, epoch)) = packet.of.filter(|_| acts && !is_copy) else { return Ok(()) };
@@ -93,8 +93,8 @@ impl Witness {
             later.take_while(|(other, _)| *other > epoch).find(|(_, (_, since_ms))| *since_ms < asked_ms);
         if let Some((other, (node, since_ms))) = stranger.or(later) {
             return Err(format!(
-                "at {asked_ms} ms n{by} acts for call {call} under epoch {epoch} ({}, by way of n{by_way_of}), \
-                 n{node} does under epoch {other} since {since_ms} ms",
+                "at {asked_ms} ms n{by} acts for call {call} under epoch {epoch} ({}, via n{by_way_of}), \
+                 but n{node} has acted under epoch {other} since {since_ms} ms",
                 name_of(message)
             ));
         }
@@ -105,7 +105,7 @@ impl Witness {
         Ok(())
     }
 
-    /// An owner's numbers rise in the order in which it makes its requests.
+    /// Records a created message, and checks that an owner creates its requests in CSeq order.
     pub(super) fn made(&mut self, by: NodeId, packet: &Packet) {
         let message = &packet.message;
         if is_answer(message) {
@@ -119,11 +119,11 @@ impl Witness {
         let number = message.cseq().number;
         let falls = made.last_key_value().is_some_and(|(last, _)| *last > number);
         if made.insert(number, message.clone()).is_none() && falls {
-            self.fell = Some(format!("n{by} makes {} after a greater number", name_of(message)));
+            self.fell = Some(format!("n{by} creates {} after a higher CSeq", name_of(message)));
         }
     }
 
-    /// A request's number comes once, but for its copies, and none of a former owner comes after one of a later.
+    /// Checks that only retransmissions repeat a CSeq, and that no former owner's CSeq follows a later owner's.
     fn number_rises(&mut self, packet: &Packet, by_way_of: NodeId) -> Result<(), String> {
         let (message, now_ms) = (&packet.message, packet.asked_ms);
         if let Some(fell) = self.fell.take() {
@@ -135,7 +135,7 @@ impl Witness {
         if let Some(before) = copied.filter(|before| before.bytes() != message.bytes()) {
             let (before, now) = (name_of(before), name_of(message));
             return Err(format!(
-                "at {now_ms} ms a number comes twice in {}: {before} and {now}",
+                "at {now_ms} ms a CSeq is reused in {}: {before} and {now}",
                 message.call_id()
             ));
         }
@@ -144,7 +144,7 @@ impl Witness {
             && epoch_of_cseq(*last) > epoch_of_cseq(number)
         {
             return Err(format!(
-                "at {now_ms} ms number {number} comes after {last} in {}",
+                "at {now_ms} ms CSeq {number} comes after {last} in {}",
                 message.call_id()
             ));
         }
@@ -153,7 +153,7 @@ impl Witness {
     }
 }
 
-/// Answers to anything but INVITE are given from memory.
+/// Whether this is a non-INVITE response, which its server transaction caches and resends.
 fn is_answer(message: &Message) -> bool {
     message.is_response() && *message.method() != Method::Invite
 }

@@ -1,5 +1,5 @@
-//! A phone with its dialogs. It answers what it is asked, asks now and then itself, hangs up when it has talked enough, and
-//! sends all this to the node that it was told last. Repeats of what is not answered are its own, as RFC 3261 has them.
+//! A simulated phone with its dialogs. It answers requests, sends occasional in-dialog requests, and hangs up after its
+//! talk time. It sends to the latest remote target, and retransmits as in RFC 3261.
 
 mod account;
 mod dialog;
@@ -19,7 +19,7 @@ pub(super) use account::extension;
 pub(super) use dialog::{Dialog, Stage};
 use text::Text;
 
-/// A message and the node that it goes to.
+/// A message and its destination node.
 pub(super) type Sent = (NodeId, Message);
 
 /// One phone.
@@ -27,14 +27,14 @@ pub(super) type Sent = (NodeId, Message);
 pub(super) struct Phone {
     pub(super) address: SocketAddr,
     pub(super) number: String,
-    /// The node that it has its flow to while nothing else is said.
+    /// The node that the phone registers with and sends new calls to.
     pub(super) home: NodeId,
     pub(super) is_caller: bool,
-    /// How long it wants to talk.
+    /// The talk time after which the phone hangs up.
     talk_ms: u64,
     account: Account,
     dialogs: BTreeMap<String, Dialog>,
-    /// How often its timer was set: an older one that fires means nothing.
+    /// Incremented whenever the timer is set. A timer of an older generation is ignored.
     pub(super) armed: u64,
 }
 
@@ -52,7 +52,7 @@ impl Phone {
         }
     }
 
-    /// Registers at its home.
+    /// Registers with the home node.
     pub(super) fn register(&mut self, now_ms: u64) -> Vec<Sent> {
         let text = self.text();
         self.account.register(now_ms, &text, self.home)
@@ -62,7 +62,7 @@ impl Phone {
         self.account.is_registered
     }
 
-    /// Calls another one.
+    /// Calls another phone.
     pub(super) fn call(&mut self, now_ms: u64, callee: &str, random: &mut Random) -> Vec<Sent> {
         let id = format!("c{}-{}", self.number, self.dialogs.len());
         let mut dialog = Dialog::calling(id.clone(), &self.text(), self.home, callee);
@@ -78,7 +78,7 @@ impl Phone {
         Text { number: self.number.clone(), address: self.address }
     }
 
-    /// A node said something.
+    /// Handles a message from a node.
     pub(super) fn hears(
         &mut self,
         now_ms: u64,
@@ -116,7 +116,7 @@ impl Phone {
         answers.into_iter().map(|answer| (from, answer)).collect()
     }
 
-    /// Its time has come.
+    /// Handles the phone's timer.
     pub(super) fn wakes(&mut self, now_ms: u64, random: &mut Random) -> Vec<Sent> {
         let text = self.text();
         let mut sent = self.account.wakes(now_ms, &text, self.home);
@@ -129,7 +129,7 @@ impl Phone {
         dialogs.chain(self.account.poll_timeout()).min()
     }
 
-    /// It has talked enough by then.
+    /// Makes the phone end all its calls by `at_ms`, and stop registering.
     pub(super) fn is_tired(&mut self, at_ms: u64) {
         self.account.rests();
         for dialog in self.dialogs.values_mut() {
@@ -152,7 +152,7 @@ impl Phone {
 }
 
 impl Dialog {
-    /// The switch's leg that it talks to, once it knows.
+    /// Tandem's leg for this dialog, once the remote tag is known.
     pub(super) fn leg(&self) -> Option<LegId> {
         let (_, tag) = self.far.split_once(";tag=")?;
         DialogId::of_tag(tag).map(LegId::from)

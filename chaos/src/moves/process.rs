@@ -1,4 +1,4 @@
-//! What a node's process keeps in memory besides its replica: those who decide, its calls, and what they wait for.
+//! The in-memory state of a node's process, apart from its replica: decision machines, calls and pending proposals.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,50 +15,50 @@ use tandem_switching::{Call, Machine};
 use crate::world::Random;
 use crate::world::client::Client;
 
-/// A call of this node.
+/// A call that this node owns.
 pub(super) struct Owned {
     pub(super) machine: Call,
-    /// The ownership under which the node has it: the machine's, but for a mutant.
+    /// The epoch under which the node owns the call. It differs from the machine's epoch only with a mutant.
     pub(super) epoch: CallEpoch,
 }
 
-/// Whom an outcome is for.
+/// The recipient of a proposal's outcome.
 #[derive(Debug, Clone)]
 pub(super) enum Asked {
-    /// A call's machine, of one ownership.
+    /// A call machine under one epoch.
     Call(CallId, CallEpoch, call::Proposal),
-    /// The same, for a feature request: its inputs after a success and after a failure.
+    /// A call's feature request, with the inputs for success and for failure.
     Feature(CallId, CallEpoch, Box<(Option<call::Input>, Option<call::Input>)>),
-    /// An errand.
+    /// A request task.
     Errand(u64),
-    /// Nobody.
+    /// The outcome is discarded.
     Nobody,
 }
 
-/// See the module.
+/// A node's process.
 pub(super) struct Process {
-    /// What it draws by chance.
+    /// The process's random number generator.
     pub(super) random: RefCell<Random>,
     pub(super) endpoint: Endpoint,
     pub(super) reception: Reception,
     pub(super) errands: BTreeMap<u64, Box<dyn Errand>>,
-    /// How many errands there were.
+    /// The number of tasks started so far.
     pub(super) errands_run: u64,
     pub(super) client: Client,
     pub(super) asked: BTreeMap<u64, Asked>,
     pub(super) calls: BTreeMap<CallId, Owned>,
     pub(super) dialogs: BTreeMap<DialogId, CallId>,
-    /// The ownership under which each leg was had here last, for the witness alone.
+    /// The call and epoch under which each leg was last owned here. Used only by the observer.
     pub(super) had: BTreeMap<LegId, (CallId, CallEpoch)>,
-    /// Calls that the log gave to somebody, with their latest ownership: it outlives their records.
+    /// The latest epoch of each call that has moved. An entry outlives the call's record.
     pub(super) moved: BTreeMap<CallId, CallEpoch>,
-    /// The log has this process: it speaks SIP.
+    /// The node has applied its own `NodeStarted`, and handles SIP.
     pub(super) serves: bool,
     pub(super) draining: bool,
     pub(super) armed: u64,
-    /// When what is handed on in order was handed on last.
+    /// The delivery time of the latest events, which keeps deliveries in order.
     pub(super) followed_ms: u64,
-    /// When the last message leaves by each way.
+    /// The send time of the latest message to each address, which keeps messages in order.
     pub(super) leaves_ms: BTreeMap<std::net::SocketAddr, u64>,
     pub(super) told_ms: BTreeMap<NodeId, u64>,
 }
@@ -109,12 +109,12 @@ impl Process {
         self.calls.insert(id, call);
     }
 
-    /// The next thing that a call asks for.
+    /// The next output of any call.
     pub(super) fn next_of_calls(&mut self) -> Option<(CallId, call::Output)> {
         self.calls.iter_mut().find_map(|(id, call)| Some((*id, call.machine.poll_output()?)))
     }
 
-    /// The next thing that an errand asks for.
+    /// The next output of any task.
     pub(super) fn next_of_errands(&mut self) -> Option<(u64, task::Output)> {
         self.errands.iter_mut().find_map(|(nth, errand)| Some((*nth, errand.poll_output()?)))
     }

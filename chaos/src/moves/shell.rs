@@ -1,4 +1,4 @@
-//! How a node's machines are run and their outputs carried out: the crate `actors`, modelled. It decides nothing.
+//! A model of the crate `actors`: runs a node's machines and executes their outputs. It makes no decisions.
 
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallId, Flow, NodeId, Quality};
@@ -14,7 +14,7 @@ use super::wire::Tell;
 use super::work::{Sim, ToNode, media};
 
 impl Sim {
-    /// A message came, from a phone or passed on by another node.
+    /// Handles a message from a phone, received directly or relayed by another node.
     pub(super) fn incoming(&mut self, id: NodeId, flow: Flow, message: Message) {
         if self.process(id).serves {
             self.endpoint(id, Input::Received { flow, message });
@@ -54,7 +54,7 @@ impl Sim {
         }
     }
 
-    // ---- reception ----
+    // ---- out-of-dialog requests ----
 
     fn receive(&mut self, id: NodeId, request: Request) {
         self.decide(id, |deciders, known| deciders.reception.receive(known, request));
@@ -70,13 +70,13 @@ impl Sim {
                 let errand = self.decide(id, |_, known| WriteCdr::of_refused(known, *refused));
                 self.run_errand(id, Box::new(errand));
             }
-            // Nobody waits in line here.
+            // Tasks never queue in this simulation.
             requests::Output::Enlist(mut errand) => {
                 self.decide(id, |_, known| errand.handle_input(known, task::Input::Turn));
                 self.run_errand(id, errand);
             }
             requests::Output::Drop(request) => self.endpoint(id, Input::Drop(request)),
-            // Nobody dials codes here.
+            // No phone dials feature codes in this simulation.
             requests::Output::Join(_)
             | requests::Output::Refreshed(..)
             | requests::Output::Propose(_)
@@ -88,7 +88,7 @@ impl Sim {
         let (key, media) = (new.request.key.clone(), media(id, new.ends()));
         let call = self.decide(id, |deciders, known| deciders.reception.begin(known, new, &media));
         let Some(machine) = call else { return };
-        let dialog = machine.dialogs().next().expect("a caller has a leg");
+        let dialog = machine.dialogs().next().expect("a new call must have the caller's leg");
         self.process(id).endpoint.begins(key, dialog);
         self.own(id, Owned { machine, epoch: CallEpoch(1) });
     }
@@ -102,7 +102,7 @@ impl Sim {
         self.process(id).own(call);
     }
 
-    // ---- errands ----
+    // ---- tasks ----
 
     pub(super) fn run_errand(&mut self, id: NodeId, errand: Box<dyn Errand>) {
         let process = self.process(id);
@@ -128,14 +128,14 @@ impl Sim {
             task::Output::Answer(request, answer) => {
                 self.endpoint(id, Input::Answer { request: *request, answer });
             }
-            // Bindings have no machines here: phones neither leave nor fall silent.
+            // This simulation has no registration machines: phones never unregister or become unreachable.
             task::Output::Bound(..) | task::Output::Refreshed(..) | task::Output::Notify(..) => {}
         }
     }
 
     // ---- calls ----
 
-    /// Tells a call something that is meant for one ownership of it.
+    /// Passes an input to a call, if the node still owns it under this epoch.
     pub(super) fn input_of(&mut self, id: NodeId, call: CallId, had: CallEpoch, input: call::Input) {
         if self.process(id).calls.get(&call).is_some_and(|owned| owned.epoch == had) {
             self.input(id, call, input);
@@ -209,7 +209,7 @@ impl Sim {
 
     // ---- the loop ----
 
-    /// Carries out what is asked for until nothing is, and sets the timer.
+    /// Executes outputs until none remain, then sets the timer.
     pub(super) fn settle(&mut self, id: NodeId) {
         if !self.work.processes.contains_key(&id) {
             return;

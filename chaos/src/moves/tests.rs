@@ -1,7 +1,7 @@
 use super::*;
 use crate::seeds::{repeated, seeds};
 
-/// Seeds of an ordinary test run.
+/// The number of seeds in a normal test run.
 const SEEDS: u64 = 200;
 
 #[test]
@@ -24,7 +24,7 @@ fn one_node_speaks_for_a_call_and_it_goes_on_until_its_phones_hang_up() {
     println!("{sum:?}");
     let tame = sum.answered < 1_000 || sum.handed_over < 300 || sum.taken_over < 1_000 || sum.fenced < 1_000;
     let tame = tame || sum.waited < 10;
-    assert!(repeated().is_some() || !tame, "the faults are too tame to prove anything: {sum:?}");
+    assert!(repeated().is_some() || !tame, "the faults are too mild to prove anything: {sum:?}");
 }
 
 #[test]
@@ -34,7 +34,7 @@ fn a_seed_repeats_exactly() {
     }
 }
 
-/// A mutant must be caught by the ordinary seeds, by what it breaks.
+/// Asserts that one of the normal seeds detects the mutant, with a message that contains one of `by`.
 fn caught(mutant: Mutant, by: &[&str]) {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
@@ -46,8 +46,8 @@ fn caught(mutant: Mutant, by: &[&str]) {
     panic!("{mutant:?} survives {SEEDS} seeds")
 }
 
-/// What a phone hears from a node whose turn is over.
-const ACTS: &[&str] = &["acts for call", "no order explains", "comes after"];
+/// The messages for a phone that receives SIP from a stale owner.
+const ACTS: &[&str] = &["acts for call", "is not linearizable", "comes after"];
 
 #[test]
 fn authority_that_is_not_asked_is_caught() {
@@ -71,10 +71,10 @@ fn a_move_without_a_freeze_is_caught() {
 
 #[test]
 fn numbers_that_a_successor_uses_again_are_caught() {
-    caught(Mutant::NumbersReused, &["comes twice"]);
+    caught(Mutant::NumbersReused, &["a CSeq is reused"]);
 }
 
 #[test]
 fn an_end_under_any_epoch_is_caught() {
-    caught(Mutant::EndOfAnyEpoch, &["while both talk"]);
+    caught(Mutant::EndOfAnyEpoch, &["while both parties are connected"]);
 }

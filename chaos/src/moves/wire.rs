@@ -1,6 +1,7 @@
-//! What leaves a node, and when. A message waits a moment in its way's queue (longer where a connection is slow); whether the
-//! node may speak is asked when it leaves, of the node that made it and of the one that holds the phone's flow, if that is
-//! another. The rules are [`tandem_switching::failover::authority`]; who asks them, `actors::gate` and `actors::peers`, is modelled.
+//! Models a node's outgoing messages. A message waits briefly in its flow's queue, or longer on a slow connection.
+//! Fencing is checked when it is sent, both at the node that created it and at the node that holds the phone's flow.
+//! The rules are the real [`tandem_switching::failover::authority`]; their callers, `actors::gate` and `actors::peers`,
+//! are modelled.
 
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallId, Flow, NodeEpoch, NodeId};
@@ -11,35 +12,35 @@ use tandem_switching::failover::authority;
 use super::Mutant;
 use super::work::{Happens, Sim, ToNode, flow};
 
-/// A message on its way out.
+/// An outgoing message.
 #[derive(Debug, Clone)]
 pub(crate) struct Packet {
     pub(super) message: Message,
     pub(super) flow: Flow,
-    /// Who made it.
+    /// The node that created the message.
     pub(super) by: NodeId,
-    /// For which call, had under which epoch; for the witness alone.
+    /// The message's call and epoch.
     pub(super) of: Option<(CallId, CallEpoch)>,
-    /// By [`Mutant::AuthorityAskedTooEarly`]: what was said when it was made.
+    /// For [`Mutant::FencingCheckedTooEarly`]: the result of the fencing check at creation.
     pub(super) allowed: bool,
-    /// The lease under which it was made.
+    /// The lease epoch under which the message was created.
     pub(super) under: Option<NodeEpoch>,
-    /// When its maker was asked last.
+    /// When fencing was last checked at the creating node.
     pub(super) asked_ms: u64,
 }
 
-/// What nodes say to each other.
+/// A message between nodes.
 pub(crate) enum Tell {
-    /// Send this by a flow of yours.
+    /// Send this packet over a flow that the receiving node holds.
     Send(Packet),
-    /// A phone said this to me.
+    /// A phone sent this message to the relaying node.
     Received(Flow, Message),
     /// End this call.
     HangUp(CallId, tandem_state::Cause),
 }
 
 impl Sim {
-    /// Sends what a machine or the table of transactions said.
+    /// Sends a message from a call machine or the transaction layer.
     pub(super) fn send(&mut self, id: NodeId, flow: Flow, message: Message) {
         let of = self.made_for(id, &message);
         let asked_ms = self.agenda.now_ms();
@@ -56,9 +57,9 @@ impl Sim {
         }
     }
 
-    /// The node's lease holds, and is that under which this was made; and the call that this is for is its own, as far as it has
-    /// applied the log, and not about to be another's. The product's gate asks less of responses: of whose call they are it
-    /// knows only when they are made.
+    /// Whether the node's lease is valid and is the one under which the message was created, and the message's call is
+    /// owned by the node according to its replica and is not frozen. The production gate checks less for responses,
+    /// because it knows their call only when they are created.
     fn has_authority(&self, id: NodeId, packet: &Packet) -> bool {
         if self.work.mutant == Mutant::LeaseAloneAsked {
             return self.holds(id);
@@ -80,7 +81,7 @@ impl Sim {
             && held.is_none_or(|held| !held.machine.is_frozen())
     }
 
-    /// Whether a node may say this now.
+    /// Whether fencing lets a node send this packet now.
     fn may_leave(&self, id: NodeId, packet: &Packet) -> bool {
         let has_authority = match self.work.mutant {
             Mutant::AuthorityNotAsked => true,
@@ -96,14 +97,14 @@ impl Sim {
             false => DialogId::of_tag(message.to().tag()?)?,
         };
         let process = self.process(id);
-        // Who has no such call says so of himself.
+        // A 481 for an unknown dialog comes from the node itself, not from a call's owner.
         let own = message.status() != Some(481) || process.dialogs.contains_key(&dialog);
         process.had.get(&dialog.into()).copied().filter(|_| own)
     }
 
     fn queue(&mut self, id: NodeId, packet: Packet) {
         let now_ms = self.agenda.now_ms();
-        // Of another node's message the authority was asked there; nothing of it may wait here.
+        // A relayed message passed its owner's fencing check at the other node, so it must not be delayed here.
         let slow = !self.work.calm && packet.by == id && self.random.chance(30);
         let wait_ms = if slow { self.random.between(20, 600) } else { self.random.between(0, 2) };
         let last_ms = self.process(id).leaves_ms.entry(packet.flow.remote).or_default();
@@ -116,7 +117,7 @@ impl Sim {
         }
     }
 
-    /// The last moment: may the node speak?
+    /// Checks fencing at the last moment, and sends the packet.
     pub(super) fn leaves(&mut self, id: NodeId, mut packet: Packet) -> Result<(), String> {
         let now_ms = self.agenda.now_ms();
         if packet.by == id {
@@ -166,7 +167,7 @@ impl Sim {
         }
     }
 
-    /// What `actors::gate` asks of a request besides the lease.
+    /// The checks that `actors::gate` applies to a request in addition to the lease.
     fn may_ask(&self, id: NodeId, message: &Message) -> bool {
         let Some(asked) = authority::asked(message.bytes()) else { return true };
         let process = self.work.processes.get(&id);
@@ -175,7 +176,7 @@ impl Sim {
         !authority::is_outdated(self.state(id), &asked) && !is_held_back
     }
 
-    /// A phone's message to a node.
+    /// Sends a phone's message to a node.
     pub(super) fn phone_says(&mut self, nth: usize, to: NodeId, message: Message) {
         if !self.work.calm && self.random.chance(20) {
             return;

@@ -1,4 +1,4 @@
-//! The work of the nodes: calls. What happens to whom, and when.
+//! The call workload for the lease simulation, and its events.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use super::wire::{Packet, Tell};
 use super::{Mutant, Report};
 use crate::leases::{Happening, Work, World};
 
-/// Calls, their phones, and who saw what.
+/// The workload's state: node processes, phones and the observer.
 pub(crate) struct Calls {
     pub(super) mutant: Mutant,
     pub(super) processes: BTreeMap<NodeId, Process>,
@@ -30,52 +30,52 @@ pub(crate) struct Calls {
     pub(super) calm: bool,
 }
 
-/// The world of calls.
+/// The simulation with the call workload.
 pub(super) type Sim = World<Calls>;
 
-/// Something of a call that will happen.
+/// A scheduled event of the call workload.
 pub(crate) enum Happens {
-    /// Two people want to talk.
+    /// Two new phones register.
     Dial,
-    /// One of them calls the other.
+    /// A phone calls its partner.
     Call(usize),
     /// A phone's timer fires.
     Phone(usize, u64),
     /// A node's message reaches a phone.
     ToPhone(usize, NodeId, Message),
-    /// Something happens to a node's process, which may be stopped or gone by then; `None`: whichever it is.
+    /// An event for a node's process, which may be paused or dead by then. `None` matches any incarnation.
     Node(NodeId, Option<Incarnation>, Box<ToNode>),
-    /// The media of calls is listened to.
+    /// Media timeouts are checked.
     Listen,
-    /// A node is no longer emptied.
+    /// A node is undrained.
     Undrain(NodeId),
 }
 
-/// What happens to a process.
+/// An event for a node's process.
 pub(crate) enum ToNode {
-    /// A phone's message came.
+    /// A message from a phone arrives.
     Datagram(Flow, Message),
-    /// Another node said something.
+    /// A message from another node arrives.
     Tell(Tell),
-    /// The first message of a way leaves.
+    /// The first message in a flow's queue is sent.
     Leave(Packet),
-    /// A timer fires; of several only the last that was set counts.
+    /// The timer fires. Only the latest generation counts.
     Timer(u64),
-    /// It looks whether it was answered.
+    /// A proposal is resent if it is still unanswered.
     Retry(u64),
-    /// It gives up waiting.
+    /// A proposal times out.
     GiveUp(u64),
-    /// It hears what the log said.
+    /// A proposal's outcome arrives.
     Told(u64, Outcome),
-    /// It follows what happened in the log.
+    /// Applied events arrive.
     Follow(Vec<Event>),
-    /// A call of it, had under this epoch, is told something.
+    /// An input arrives for a call that the node owned under this epoch.
     Input(CallId, CallEpoch, Input),
-    /// An errand of it has what it waited for: all that a quorum had acknowledged is applied.
+    /// The replica has caught up with the commit index that a task waits for.
     CaughtUp(u64),
-    /// It hands its calls over, while it is emptied.
+    /// A draining node hands over its calls.
     HandOver,
-    /// It is emptied, or no longer.
+    /// The node is drained or undrained.
     Drain(bool),
 }
 
@@ -165,7 +165,7 @@ impl Work for Calls {
                 world.node_happens(0, 0, id, ToNode::Drain(true));
                 world.happens(1_500, 6_000, Happens::Undrain(id));
             }
-            // A power cut at all sites.
+            // A power failure at all sites.
             5 if world.random.chance(900) => ids.into_iter().for_each(|id| world.crash(id)),
             _ => return false,
         }
@@ -182,14 +182,14 @@ impl Sim {
         self.after(low, high, Happening::Work(happens));
     }
 
-    /// Something will happen to the process that runs now.
+    /// Schedules an event for the node's current incarnation.
     pub(super) fn node_happens(&mut self, low: u64, high: u64, id: NodeId, what: ToNode) {
         let incarnation = self.node(id).incarnation;
         self.happens(low, high, Happens::Node(id, Some(incarnation), Box::new(what)));
     }
 
     pub(super) fn process(&mut self, id: NodeId) -> &mut Process {
-        self.work.processes.get_mut(&id).expect("only of nodes that run")
+        self.work.processes.get_mut(&id).expect("the node is not running")
     }
 
     pub(super) fn now(&self, id: NodeId) -> Now {
@@ -199,10 +199,10 @@ impl Sim {
     }
 
     pub(super) fn state(&self, id: NodeId) -> &State {
-        &self.nodes.get(&id).expect("only nodes of this world are named in it").state
+        &self.nodes.get(&id).expect("unknown node id").state
     }
 
-    /// Whether the node's lease holds now.
+    /// Whether the node's lease is valid now.
     pub(super) fn holds(&self, id: NodeId) -> bool {
         let real_ms = self.agenda.now_ms();
         self.nodes.get(&id).is_some_and(|node| node.belief().holds(node.clock(real_ms)))
@@ -238,13 +238,13 @@ impl Sim {
     }
 }
 
-/// A node's media, by which phones are told where to send theirs.
+/// A node's RTP addresses, for the SDP sent to phones.
 pub(super) fn media(id: NodeId, ends: usize) -> Vec<SocketAddr> {
     let last = u8::try_from(id.0).unwrap_or(0);
     (0..).map(|end| ([127, 0, 0, last], 40_000 + 2 * end).into()).take(ends).collect()
 }
 
-/// The way from a node to a phone.
+/// The UDP flow from a node to a phone.
 pub(super) fn flow(node: NodeId, remote: SocketAddr) -> Flow {
     let last = u8::try_from(node.0).unwrap_or(0);
     Flow { node, transport: Transport::Udp, local: ([127, 0, 0, last], 5060).into(), remote, connection: 0 }

@@ -1,4 +1,4 @@
-//! Whether one contact is bound to an address of record.
+//! The model of a registration: whether one contact is bound to an address of record.
 
 use super::Model;
 
@@ -6,23 +6,23 @@ use super::Model;
 #[derive(Debug)]
 pub struct Binding;
 
-/// What is asked.
+/// An operation on the binding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BindingOp {
-    /// REGISTER with it.
+    /// REGISTER with this contact.
     Bind,
     /// REGISTER with `expires=0`.
     Unbind,
-    /// Is it there?
+    /// Read whether the binding exists.
     Read,
 }
 
-/// What is answered.
+/// The response to a [`BindingOp`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BindingSaid {
-    /// 200.
+    /// 200 OK.
     Done,
-    /// Whether it is there.
+    /// Whether the binding exists.
     There(bool),
 }
 

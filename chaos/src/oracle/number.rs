@@ -1,33 +1,33 @@
-//! Who owns an outside number.
+//! The model of DID ownership.
 
 use super::Model;
 
-/// A tenant, and where its calls to the number lead.
+/// A tenant, and the destination of its DID.
 pub type Owner = (String, String);
 
-/// One outside number: free, or owned by one tenant.
+/// One DID, either free or owned by one tenant.
 #[derive(Debug)]
 pub struct Number;
 
-/// What is asked of it.
+/// An operation on the DID.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NumberOp {
-    /// A tenant takes it, or has it lead elsewhere.
+    /// A tenant claims the DID or changes its destination.
     Take(Owner),
-    /// A tenant gives it back.
+    /// A tenant releases the DID.
     Free(String),
-    /// Where it leads for a tenant.
+    /// A tenant reads the DID's destination.
     Read(String),
 }
 
-/// What is answered.
+/// The response to a [`NumberOp`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NumberSaid {
-    /// It was done.
+    /// The operation succeeded.
     Done,
-    /// It is another tenant's, or nobody's.
+    /// The DID belongs to another tenant, or to none.
     Refused,
-    /// Where it leads; `None`: it is not this tenant's.
+    /// The destination. `None`: this tenant does not own the DID.
     Leads(Option<String>),
 }
 

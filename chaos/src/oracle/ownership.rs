@@ -1,28 +1,28 @@
-//! Which node speaks for a call.
+//! The model of call ownership.
 
 use tandem_state::{CallEpoch, NodeId};
 
 use super::Model;
 
-/// One call: nobody's yet, or one node's under an epoch.
+/// One call, either unowned or owned by one node under an epoch.
 #[derive(Debug)]
 pub struct Ownership;
 
-/// What is done.
+/// An operation on the call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OwnershipOp {
-    /// The call becomes a node's.
+    /// A node becomes the owner.
     Take(NodeId, CallEpoch),
-    /// A node speaks for it.
+    /// A node sends a message as the owner.
     Act(NodeId, CallEpoch),
 }
 
-/// What comes of it.
+/// The response to an [`OwnershipOp`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OwnershipSaid {
-    /// It was done.
+    /// The operation succeeded.
     Done,
-    /// It is another's, or another epoch's turn.
+    /// The node or the epoch is wrong.
     Refused,
 }
 

@@ -1,4 +1,4 @@
-//! The checker itself, on histories that are known to be right or wrong.
+//! Tests the checker on histories that are known to be linearizable or not.
 
 use tandem_state::{CallEpoch, NodeId};
 
@@ -87,7 +87,7 @@ fn a_write_without_an_answer_may_have_been_done_late_or_never_but_not_undone() {
 
 #[test]
 fn a_lost_write_is_found_also_between_many_others() {
-    // Clients overlap pairwise; the number leads where it was last sent, but for one acknowledged write that nobody saw.
+    // Every read sees the latest write. Then one read is changed to miss an acknowledged write.
     let mut history: Numbers = Vec::new();
     for at in 0..60_u64 {
         let to = format!("{}", 100 + at);
@@ -164,7 +164,7 @@ fn two_nodes_never_speak_under_one_epoch_nor_does_an_epoch_come_twice() {
     let twice = [took(0, Some(1), 1, 1), took(2, Some(3), 2, 2), took(4, Some(5), 3, 2)];
     assert_eq!(check::<Ownership>(&twice), Verdict::Not);
     let back = [took(0, Some(1), 1, 1), took(2, Some(3), 2, 2), took(4, Some(5), 1, 3), acted(6, 7, 1, 1)];
-    assert_eq!(check::<Ownership>(&back), Verdict::Not, "it has the call again, under another epoch");
+    assert_eq!(check::<Ownership>(&back), Verdict::Not, "the node owns the call again, but in a later epoch");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What the log's events say, and whether that may be so. It knows no more of the queues than those who hear them.
+//! Checks the queue events. It knows only what a consumer of the event stream would know.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use tandem_state::*;
 use super::Report;
 use super::records::TENANT;
 
-/// What a caller is to the witness.
+/// A caller's state according to the events.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Caller {
     Waits,
@@ -20,14 +20,14 @@ pub(super) enum Caller {
 #[derive(Default)]
 pub(super) struct Witness {
     pub(super) report: Report,
-    /// By queue, in the order in which they came.
+    /// The waiting callers of each queue, in arrival order.
     lines: BTreeMap<String, Vec<CallId>>,
-    /// Since when each is there.
+    /// When each caller joined.
     since: BTreeMap<CallId, ClusterTime>,
-    /// The same of those who are to be called back, by their appointments.
+    /// The join times of callers who requested a callback, by scheduled call id.
     kept: BTreeMap<String, ClusterTime>,
     pub(super) callers: BTreeMap<CallId, (Caller, u32)>,
-    /// Agents who call somebody themselves.
+    /// Agents who are on a call of their own.
     pub(super) busy: BTreeMap<CallId, String>,
     pub(super) paused: BTreeSet<String>,
     rests_until: BTreeMap<String, u64>,
@@ -49,7 +49,7 @@ impl Witness {
             }
             QueueStep::Postponed => line_without(&mut self.lines, &news.queue, id),
             QueueStep::Returned => {
-                // Where he stood, though he has waited anew.
+                // A called-back caller resumes the original position, although the waiting time restarts.
                 let own = self.since.get(&id).copied().unwrap_or(news.since);
                 let before = |one: &CallId| self.since.get(one).is_some_and(|since| *since < own);
                 let at = line.partition_point(before);
@@ -62,7 +62,7 @@ impl Witness {
                     .iter()
                     .find(|one| self.callers.get(one).is_some_and(|(one, _)| *one == Caller::Waits));
                 if first != Some(&id) {
-                    return Err(format!("{id} is offered in {}, and {first:?} is first", news.queue));
+                    return Err(format!("{id} is offered in {}, but {first:?} is first", news.queue));
                 }
                 for agent in to {
                     self.has_time(now, agent)?;
@@ -129,34 +129,34 @@ impl Witness {
             Caller::Waits | Caller::TurnedAway => false,
         });
         if let Some((id, _)) = has_caller {
-            return Err(format!("{agent} is offered a caller, and has {id}"));
+            return Err(format!("{agent} is offered a call but already has {id}"));
         }
         if self.busy.values().any(|one| one == agent) || self.paused.contains(agent) {
-            return Err(format!("{agent} is offered a caller, and talks or has paused"));
+            return Err(format!("{agent} is offered a call while busy or paused"));
         }
         match self.rests_until.get(agent) {
             Some(until) if *until > now => {
-                Err(format!("{agent} is offered a caller, and rests until {until}"))
+                Err(format!("{agent} is offered a call while in wrap-up until {until}"))
             }
             _ => Ok(()),
         }
     }
 
-    /// This caller is to be called back.
+    /// Records that this caller requested a callback.
     pub(super) fn leaves(&mut self, id: CallId, appointment: String) {
         if let Some(since) = self.since.get(&id) {
             self.kept.insert(appointment, *since);
         }
     }
 
-    /// He is called, by this call.
+    /// Records that call `id` is the callback.
     pub(super) fn is_called(&mut self, appointment: &str, id: CallId) {
         if let Some(since) = self.kept.get(appointment) {
             self.since.insert(id, *since);
         }
     }
 
-    /// How many wait.
+    /// The number of waiting callers.
     pub(super) fn waiting(&self) -> usize {
         self.lines.values().map(Vec::len).sum()
     }

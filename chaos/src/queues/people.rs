@@ -1,4 +1,4 @@
-//! What callers and agents do, as chance has it.
+//! Random actions of callers and agents.
 
 use tandem_callflow::{QueueStand, Span, Stand};
 use tandem_state::command::{Batch, Command, Origin, Principal, Proposal};
@@ -20,7 +20,7 @@ pub(super) struct People {
     now: u64,
     seq: u64,
     options: Options,
-    /// Appointments whose call is to be made.
+    /// Scheduled calls that are due.
     due: Vec<String>,
 }
 
@@ -98,7 +98,7 @@ impl People {
         Ok(())
     }
 
-    /// Has the log apply this, and looks at all that comes of it.
+    /// Applies a command, and passes its events to the observer.
     fn tell(&mut self, command: Command) -> Result<(), String> {
         self.seq += 1;
         let origin = Origin { node: NODE, incarnation: Incarnation(1), seq: self.seq, low_water: self.seq };
@@ -158,13 +158,13 @@ impl People {
     pub(super) fn comes(&mut self) -> Result<(), String> {
         let queue = format!("q{}", below(&mut self.random, u64::from(self.options.queues)));
         let id = CallId(u128::from(self.seq) + 1_000_000);
-        // Time stands still for nobody who comes.
+        // Each caller gets a distinct arrival time.
         self.now += 1;
         let call = new_call(id, &format!("+44{}", self.seq), waits(&queue, 0));
         self.tell(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })
     }
 
-    /// Somebody answers whom a queue rings, or nobody does.
+    /// Picks an offered call, which an agent then answers or misses.
     pub(super) fn is_rung(&mut self) -> Result<(), String> {
         let Some((id, Caller::Offered(to), in_vain)) =
             self.some_caller(|one| matches!(one, Caller::Offered(_)))
@@ -210,7 +210,7 @@ impl People {
     }
 
     pub(super) fn hangs_up(&mut self, id: CallId) -> Result<(), String> {
-        // Whoever talked to him is free with the same entry.
+        // The same entry frees the agent.
         self.witness.callers.remove(&id);
         self.tell(Command::EndCall { call: id, epoch: CallEpoch(1), change: CallChange::default() })
     }
@@ -225,7 +225,7 @@ impl People {
         self.hangs_up(id)
     }
 
-    /// The switch calls somebody whose turn it is. He does not always answer.
+    /// Originates a callback that is due. The customer does not always answer.
     fn is_called(&mut self) -> Result<(), String> {
         let Some(appointment) = self.due.pop() else { return self.tell(Command::Tick) };
         let Some(queue) = appointment.split('~').nth(1).map(str::to_owned) else { return Ok(()) };
@@ -284,7 +284,7 @@ impl People {
     }
 }
 
-/// A number below this.
+/// A random number below `end`.
 fn below(random: &mut Random, end: u64) -> u64 {
     random.between(0, end.saturating_sub(1))
 }

@@ -1,4 +1,4 @@
-//! Entries of the log as a call's node writes them.
+//! Builds the records that a call's owner would propose.
 
 use tandem_callflow::{QueueStand, Stand};
 use tandem_state::*;

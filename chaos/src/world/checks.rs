@@ -1,4 +1,4 @@
-//! What must hold through every run, one file each.
+//! The invariants of every run, one per file.
 
 mod archives;
 mod bindings;
@@ -11,10 +11,10 @@ use tandem_state::{Applied, Command};
 use super::history::History;
 use super::replica::Replica;
 
-/// A check: nothing, or the place where it does not hold.
+/// The result of a check. An error describes the violation.
 type Checked = Result<(), String>;
 
-/// All checks that look at the end of a run.
+/// Runs all checks on the final state.
 pub fn all(history: &History, replicas: &[&Replica]) -> Result<(), (&'static str, String)> {
     replicas::equal_at_the_end(history, replicas).map_err(|what| ("replicas are equal", what))?;
     archives::equal_and_chained(history, replicas)
@@ -24,7 +24,7 @@ pub fn all(history: &History, replicas: &[&Replica]) -> Result<(), (&'static str
     bindings::never_resurrect(history, replicas).map_err(|what| ("bindings never resurrect", what))
 }
 
-/// Compares what a replica made of an entry with what the first one made of it.
+/// Compares a replica's result for an entry with the first replica's.
 pub fn same_everywhere(
     history: &mut History,
     replica: &Replica,

@@ -1,10 +1,11 @@
-//! A node's proposing side: it counts its requests, asks again until it is answered, and forgets all when it dies.
+//! A node's proposal client. It numbers proposals and keeps them for retries until they are answered or the process
+//! dies.
 
 use std::collections::BTreeMap;
 
 use tandem_state::{Command, Incarnation, NodeId, Origin, Principal, Proposal};
 
-/// What a node waits for in one incarnation.
+/// The in-flight proposals of one incarnation.
 #[derive(Debug, Default)]
 pub struct Client {
     last_seq: u64,
@@ -12,7 +13,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// A new request.
+    /// Registers a new proposal and returns its sequence number.
     pub fn ask(&mut self, node: NodeId, incarnation: Incarnation, command: Command) -> u64 {
         self.last_seq += 1;
         let origin = Origin { node, incarnation, seq: self.last_seq, low_water: 0 };
@@ -21,19 +22,19 @@ impl Client {
         self.last_seq
     }
 
-    /// The request as it is sent now: it says what is still waited for.
+    /// The proposal to send, with the current low-water mark.
     pub fn to_send(&self, seq: u64) -> Option<Proposal> {
         let mut proposal = self.in_flight.get(&seq)?.clone();
         proposal.origin.low_water = *self.in_flight.keys().next()?;
         Some(proposal)
     }
 
-    /// An answer came; `None` if nobody waits for it any more.
+    /// Completes a proposal. Returns `None` if it is no longer in flight.
     pub fn answered(&mut self, seq: u64) -> Option<Proposal> {
         self.in_flight.remove(&seq)
     }
 
-    /// How many are waited for.
+    /// The number of proposals in flight.
     pub fn waiting(&self) -> usize {
         self.in_flight.len()
     }

@@ -1,8 +1,8 @@
-//! The loop: what happens next is taken from a queue ordered by simulated time, and may put more into it.
+//! The event loop: takes events from a queue ordered by simulated time. Each event may schedule more.
 //!
-//! A committed entry is one in [`History::log`]. The leader gathers what arrives, commits it while a quorum is up,
-//! and answers once its own replica has applied it. A leader that dies or is replaced takes along what it had only
-//! gathered. After the working time come peace and the last checks.
+//! An entry is committed when it is in [`History::log`]. The leader batches proposals, commits them while a quorum is
+//! up, and answers once its own replica has applied them. A leader that dies or is replaced loses its uncommitted
+//! proposals. A fault-free period and the final checks follow the workload.
 
 mod faults;
 mod leading;
@@ -20,35 +20,35 @@ use crate::model_leader::Office;
 use crate::scheduler::Agenda;
 use node::Node;
 
-/// Peace after the working time: everything in flight must be answered within it.
+/// The length of the fault-free period. All in-flight proposals must be answered within it.
 const PEACE_MS: u64 = 20_000;
 
-/// Something that will happen.
+/// A scheduled simulation event.
 #[derive(Debug)]
 enum Happening {
-    /// A node has time to work.
+    /// A node runs its workload.
     Turn(NodeId, Incarnation),
-    /// A proposal reaches whoever leads then.
+    /// A proposal reaches the current leader.
     Arrive(Box<Proposal>),
-    /// A node looks whether it was answered.
+    /// A node resends a proposal if it is still unanswered.
     Retry(NodeId, Incarnation, u64),
-    /// The leader of a term commits what it gathered.
+    /// The leader of this term commits its pending proposals.
     Commit(u64),
-    /// A replica applies what it has.
+    /// A replica applies committed entries.
     Advance(NodeId, Incarnation),
-    /// An answer reaches its node.
+    /// An outcome reaches the proposing node.
     Answer(NodeId, Incarnation, u64, Outcome),
-    /// The leader lets time pass.
+    /// The leader proposes `Tick` to advance cluster time.
     Tick,
-    /// Somebody becomes leader.
+    /// An election for this term is held.
     Elect(u64),
-    /// A node's process starts again.
+    /// A node's process restarts.
     Restart(NodeId),
-    /// Chance strikes.
+    /// A random fault is injected.
     Fault,
 }
 
-/// A broken check and where.
+/// The name of a violated invariant, and the details.
 type Found = (&'static str, String);
 
 /// A simulated cluster.
@@ -68,7 +68,7 @@ pub struct World<W> {
 }
 
 impl<W: Workload> World<W> {
-    /// Three or five nodes that are about to start.
+    /// Creates a cluster of three or five nodes that have not started yet.
     pub fn new(seed: u64, options: Options, mut workload: W) -> Self {
         let mut random = Random::new(seed);
         let count = if random.chance(750) { 3 } else { 5 };
@@ -89,7 +89,7 @@ impl<W: Workload> World<W> {
         }
     }
 
-    /// Runs to the end.
+    /// Runs the simulation and all checks.
     pub fn run(mut self) -> Result<Report, Box<Failure>> {
         match self.run_all() {
             Ok(()) => Ok(self.report()),
@@ -130,7 +130,7 @@ impl<W: Workload> World<W> {
         self.settled()?;
         let replicas: Vec<_> = self.nodes.values().map(|node| &node.replica).collect();
         checks::all(&self.history, &replicas)?;
-        self.workload.check(&self.history).map_err(|what| ("what the workload expects", what))
+        self.workload.check(&self.history).map_err(|what| ("the workload's own checks", what))
     }
 
     fn run_until(&mut self, end_ms: u64) -> Result<(), Found> {
@@ -158,21 +158,21 @@ impl<W: Workload> World<W> {
         Ok(())
     }
 
-    /// Something happens between `low` and `high` milliseconds from now.
+    /// Schedules an event between `low` and `high` milliseconds from now.
     fn after(&mut self, low: u64, high: u64, happening: Happening) {
         let delay_ms = self.random.between(low, high);
         self.agenda.enter(delay_ms, happening);
     }
 
     fn node(&mut self, id: NodeId) -> &mut Node {
-        self.nodes.get_mut(&id).expect("only nodes of this world are named in it")
+        self.nodes.get_mut(&id).expect("unknown node id")
     }
 
     fn is_peace(&self) -> bool {
         self.agenda.now_ms() >= self.options.length_ms
     }
 
-    // ---- what nodes do ----
+    // ---- nodes ----
 
     fn turn(&mut self, id: NodeId, incarnation: Incarnation) {
         if !self.node(id).is_alive(incarnation) {
@@ -189,7 +189,7 @@ impl<W: Workload> World<W> {
         if let Some(node) = self.nodes.get(&id)
             && node.client.waiting() < 8
         {
-            // What a node takes for cluster time is a little off.
+            // A node's estimate of cluster time is slightly off.
             let now = node.replica.state.time.plus_ms(self.random.between(0, 60));
             let view = View {
                 node: id,
@@ -209,8 +209,8 @@ impl<W: Workload> World<W> {
         self.after(5, 60, Happening::Turn(id, incarnation));
     }
 
-    /// Once its start stands in its own log, a node asks for the lease without which it may do nothing. It is never called
-    /// down: only a new process of the node ends it.
+    /// Requests the node's lease once its replica has applied its `NodeStarted`. In this simulation a lease never
+    /// expires: only the node's next process ends it.
     fn take_lease(&mut self, id: NodeId) {
         let node = self.node(id);
         let record = node.replica.state.nodes.records.get(&id);
@@ -230,7 +230,7 @@ impl<W: Workload> World<W> {
         self.send(id, incarnation, seq);
     }
 
-    /// Sends a request, and again until it is answered.
+    /// Sends a proposal, and schedules retries until it is answered.
     fn send(&mut self, id: NodeId, incarnation: Incarnation, seq: u64) {
         let Some(proposal) = self.node(id).client.to_send(seq) else { return };
         let proposal = Box::new(proposal);
@@ -266,9 +266,9 @@ impl<W: Workload> World<W> {
         }
         let Some(proposal) = node.client.answered(seq) else { return Ok(()) };
         if outcome == Err(Refusal::OutcomeForgotten) {
-            return Err(("an outcome still waited for is kept", format!("n{} {incarnation}/{seq}", id.0)));
+            return Err(("in-flight outcomes are kept", format!("n{} {incarnation}/{seq}", id.0)));
         }
-        // A renewal that was refused came twice, and the first one was taken.
+        // A refused renewal is a duplicate, so its first copy was accepted.
         node.announced |= matches!(proposal.command, Command::Renew { .. });
         let said = match &outcome {
             Ok(reply) => format!("{reply:?}"),
@@ -281,7 +281,7 @@ impl<W: Workload> World<W> {
         Ok(())
     }
 
-    // ---- what replicas do ----
+    // ---- replicas ----
 
     fn advance(&mut self, id: NodeId, incarnation: Incarnation) -> Result<(), Found> {
         if !self.node(id).is_alive(incarnation) {
@@ -295,7 +295,7 @@ impl<W: Workload> World<W> {
                 self.answer_all(&entry.proposals, &applied.outcomes);
             }
             self.told(id, &applied);
-            let replica = &self.nodes.get(&id).expect("it has just applied").replica;
+            let replica = &self.nodes.get(&id).expect("unknown node id").replica;
             checks::same_everywhere(&mut self.history, replica, applied)?;
             if self.random.chance(25) {
                 self.node(id).replica.save();
@@ -315,15 +315,15 @@ impl<W: Workload> World<W> {
         }
     }
 
-    // ---- the end ----
+    // ---- final checks ----
 
-    /// Nothing is waited for, and every replica has applied everything.
+    /// Checks that no proposal is in flight and that each replica's state is valid.
     fn settled(&self) -> Result<(), Found> {
         for node in self.nodes.values() {
             let waiting = node.client.waiting();
             if waiting > 0 || !node.announced {
-                let what = format!("n{} still waits for {waiting}", node.id.0);
-                return Err(("what is asked is answered once there is peace", what));
+                let what = format!("n{} still has {waiting} proposals in flight", node.id.0);
+                return Err(("all proposals are answered after the faults stop", what));
             }
             node.replica.check()?;
         }
@@ -331,7 +331,7 @@ impl<W: Workload> World<W> {
     }
 }
 
-/// What a node says of itself.
+/// The record that a node proposes when it starts.
 pub(crate) fn record(id: NodeId, incarnation: Incarnation) -> NodeRecord {
     NodeRecord {
         id,

@@ -1,4 +1,5 @@
-//! What the cluster agreed on: the committed entries, what the first replica made of each, and what clients were told.
+//! The history of a run: the committed entries, their results on the first replica, and the outcomes that clients
+//! received.
 
 use std::collections::BTreeMap;
 
@@ -13,16 +14,16 @@ pub fn request(proposal: &Proposal) -> Request {
     (proposal.origin.node, proposal.origin.incarnation, proposal.origin.seq)
 }
 
-/// Everything that checks look at.
+/// The input of all checks.
 #[derive(Debug, Default)]
 pub struct History {
     /// The log; position 1 is the first.
     pub log: Vec<Batch>,
-    /// What the first replica that got there made of each entry.
+    /// The result of each entry on the first replica that applied it.
     pub applied: Vec<Applied>,
-    /// State hashes by position, of the first replica that got there.
+    /// State hashes by position, from the first replica that reached it.
     pub hashes: BTreeMap<u64, [u8; 32]>,
-    /// What clients were told.
+    /// The outcomes that clients received.
     pub acknowledged: BTreeMap<Request, Outcome>,
 }
 
@@ -41,7 +42,7 @@ impl History {
         })
     }
 
-    /// The first time that each request was in the log.
+    /// The first occurrence of each request in the log.
     pub fn first_outcomes(&self) -> BTreeMap<Request, (u64, &Proposal, &Outcome)> {
         let mut first = BTreeMap::new();
         for (position, proposal, outcome) in self.outcomes() {

@@ -1,29 +1,29 @@
-//! Rules broken on purpose: a simulator that does not notice these within its ordinary seeds is not worth running.
+//! Planted bugs in the replicated state. The simulation must detect each within its normal seeds.
 
 use tandem_state::nodes::Window;
 use tandem_state::{Batch, ClusterTime, State};
 
-/// A broken rule.
+/// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mutant {
-    /// All rules hold.
+    /// No bug.
     None,
     /// A retried proposal is applied again.
     RetryNotDeduplicated,
-    /// Outcomes are forgotten that their node still waits for.
+    /// The deduplication window drops outcomes that are still in flight.
     WindowTrimmedTooEarly,
-    /// A leader whose clock is behind takes cluster time back.
+    /// A leader whose clock is behind moves cluster time backwards.
     TimeGoesBack,
-    /// One replica believes its own clock.
+    /// One replica uses its own clock.
     OneReplicaHasItsOwnTime,
-    /// A restart from a snapshot forgets which proposals were answered.
+    /// A restart from a snapshot loses the deduplication windows.
     SnapshotWithoutWindows,
     /// A replica skips an entry after a restart.
     EntrySkippedAfterRestart,
 }
 
 impl Mutant {
-    /// Breaks a state just before it applies an entry.
+    /// Corrupts a state just before it applies an entry.
     pub(super) fn before_apply(self, state: &mut State, replica: u64, batch: &Batch) {
         match self {
             Mutant::RetryNotDeduplicated => each_window(state, |window| window.outcomes.clear()),
@@ -37,7 +37,7 @@ impl Mutant {
         }
     }
 
-    /// Breaks a state just after it applied an entry.
+    /// Corrupts a state just after it applied an entry.
     pub(super) fn after_apply(self, state: &mut State) {
         if self == Mutant::WindowTrimmedTooEarly {
             each_window(state, |window| {
@@ -48,7 +48,7 @@ impl Mutant {
         }
     }
 
-    /// Breaks a state that was just read from a snapshot.
+    /// Corrupts a state that was just read from a snapshot.
     pub(super) fn after_restart(self, state: &mut State) {
         match self {
             Mutant::SnapshotWithoutWindows => each_window(state, |window| window.outcomes.clear()),
@@ -71,7 +71,7 @@ fn each_window(state: &mut State, edit: impl Fn(&mut Window)) {
     }
 }
 
-/// Cluster time of an entry as the leader's clock says it.
+/// An entry's timestamp by the leader's clock.
 pub(super) fn stamp(now_ms: u64, offset_ms: i64) -> ClusterTime {
     ClusterTime(1_000_000_u64.saturating_add(now_ms).saturating_add_signed(offset_ms))
 }

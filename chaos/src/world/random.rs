@@ -1,16 +1,16 @@
-//! SplitMix64: small, fast, the same everywhere. Every choice of a run comes from one of these.
+//! SplitMix64, a small and portable random number generator. It makes every random choice in a run.
 
-/// A source of choices.
+/// A seeded random number generator.
 #[derive(Debug, Clone)]
 pub struct Random(u64);
 
 impl Random {
-    /// The source of a seed.
+    /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
         Random(seed.wrapping_mul(0x2545_f491_4f6c_dd1d) ^ 0x6a09_e667_f3bc_c908)
     }
 
-    /// Any number.
+    /// A random `u64`.
     pub fn number(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
@@ -24,17 +24,17 @@ impl Random {
         low + self.number() % (high.saturating_sub(low) + 1)
     }
 
-    /// Yes in so many of a thousand cases.
+    /// Returns `true` with a probability of `per_mille` / 1000.
     pub fn chance(&mut self, per_mille: u64) -> bool {
         self.number() % 1000 < per_mille
     }
 
-    /// An identifier.
+    /// A random 128-bit identifier.
     pub fn id(&mut self) -> u128 {
         (u128::from(self.number()) << 64) | u128::from(self.number())
     }
 
-    /// One of several; `None` of none.
+    /// A random element, or `None` if the slice is empty.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> Option<&'a T> {
         let len = u64::try_from(of.len()).ok().filter(|len| *len > 0)?;
         of.get(usize::try_from(self.number() % len).ok()?)

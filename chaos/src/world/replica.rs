@@ -1,4 +1,4 @@
-//! A node's replica: the real state, the snapshot and archive that outlive a crash.
+//! A node's replica: the real state, and the snapshot and archive that survive a crash.
 
 use tandem_encoding::Rules;
 use tandem_state::archive::{ArchiveRecord, Stream};
@@ -10,7 +10,7 @@ use super::mutant::Mutant;
 /// One replica.
 #[derive(Debug)]
 pub struct Replica {
-    /// In memory; gone with the process.
+    /// In memory, and lost with the process.
     pub state: State,
     /// On disk.
     pub snapshot: Vec<u8>,
@@ -21,14 +21,14 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// The replica of a node's first start.
+    /// An empty replica for a node's first start.
     pub fn new(number: u64, mutant: Mutant) -> Self {
         let state = State::default();
         let snapshot = state.encode_snapshot();
         Replica { state, snapshot, archive: Default::default(), mutant, number }
     }
 
-    /// Applies the next entry. An error says what was found broken on the way.
+    /// Applies the next entry. An error names the violated invariant.
     pub fn apply(&mut self, batch: &Batch) -> Result<Applied, (&'static str, String)> {
         let (position, time) = (self.state.position + 1, self.state.time);
         self.mutant.before_apply(&mut self.state, self.number, batch);
@@ -52,7 +52,7 @@ impl Replica {
         self.state.check_invariants().map_err(|broken| ("invariants of the state", broken.to_string()))
     }
 
-    /// Puts a record in its place; one that is there already, from before a restart, must be the same.
+    /// Appends a record to the archive. A record that exists from before a restart must be identical.
     fn keep(&mut self, record: &ArchiveRecord) -> Result<(), (&'static str, String)> {
         let stream = stream_of(&mut self.archive, record.stream);
         let at = usize::try_from(record.seq).unwrap_or(usize::MAX);
@@ -75,16 +75,16 @@ impl Replica {
         self.snapshot = self.state.encode_snapshot();
     }
 
-    /// Takes over another replica's snapshot with its archive, as one that is too far behind the log does.
+    /// Installs another replica's snapshot and archive, as a replica does that is too far behind the log.
     pub fn install(&mut self, snapshot: Vec<u8>, archive: [Vec<ArchiveRecord>; 4]) {
         self.snapshot = snapshot;
         self.archive = archive;
     }
 
-    /// A new process reads what the old one left.
+    /// Restores the state from the snapshot after a restart.
     pub fn restart(&mut self) -> Result<(), (&'static str, String)> {
         let read = State::decode_snapshot(&self.snapshot, Rules(NEWEST_APPLY_VERSION));
-        self.state = read.map_err(|e| ("a snapshot is read back", e.to_string()))?;
+        self.state = read.map_err(|e| ("snapshots decode", e.to_string()))?;
         self.mutant.after_restart(&mut self.state);
         Ok(())
     }

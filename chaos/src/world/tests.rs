@@ -6,12 +6,12 @@ use crate::seeds::repeated;
 
 mod machines;
 
-/// Seeds of an ordinary test run.
+/// The number of seeds in a normal test run.
 const SEEDS: u64 = 200;
 
 type RunOne = fn(u64, Options) -> Result<Report, Box<Failure>>;
 
-/// Runs seeds on all cores; what failed, in order of seeds, and the sum of what happened.
+/// Runs seeds on all cores. Returns the failures, sorted by seed, and the reports of the other seeds.
 fn run_seeds(seeds: u64, options: Options, run: RunOne) -> (Vec<Failure>, Vec<Report>) {
     let next = AtomicU64::new(1);
     let work = || {
@@ -57,7 +57,7 @@ fn everything_holds_for_hundreds_of_seeds() {
     assert!(failed.is_empty(), "{} of {SEEDS} seeds failed", failed.len());
     let sum = |of: fn(&Report) -> usize| held.iter().map(of).sum::<usize>();
     println!(
-        "{} seeds: {} entries, {} proposals acknowledged, {} in the log again, {} CDRs, {} crashes, {} elections",
+        "{} seeds: {} entries, {} proposals acknowledged, {} duplicates, {} CDRs, {} crashes, {} elections",
         held.len(),
         sum(|r| r.entries),
         sum(|r| r.acknowledged),
@@ -68,7 +68,7 @@ fn everything_holds_for_hundreds_of_seeds() {
     );
     assert!(
         sum(|r| r.repeated) > 1000 && sum(|r| r.cdrs) > 1000,
-        "the faults are too tame to prove anything"
+        "the faults are too mild to prove anything"
     );
 }
 
@@ -85,7 +85,7 @@ fn a_seed_repeats_exactly() {
     assert_ne!(run(1, options).unwrap().trace_hash, run(2, options).unwrap().trace_hash);
 }
 
-/// A mutant must be caught by the ordinary seeds; answers by which check it was, the first time.
+/// Asserts that one of the normal seeds detects the mutant, and returns the first check that did.
 fn caught(mutant: Mutant) -> &'static str {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
@@ -103,7 +103,7 @@ fn a_retry_that_is_applied_again_is_caught() {
 
 #[test]
 fn a_window_that_is_trimmed_too_early_is_caught() {
-    assert_eq!(caught(Mutant::WindowTrimmedTooEarly), "an outcome still waited for is kept");
+    assert_eq!(caught(Mutant::WindowTrimmedTooEarly), "in-flight outcomes are kept");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What happened, line by line, and a hash over it that tells two runs apart.
+//! A line-by-line trace of a run, with a hash for comparing runs.
 
 use std::fmt;
 
@@ -10,12 +10,12 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// A trace that keeps its lines only if asked to.
+    /// Creates a trace. Without `keep`, it only computes the hash.
     pub fn new(keep: bool) -> Self {
         Trace { hash: 0xcbf2_9ce4_8422_2325, lines: keep.then(Vec::new) }
     }
 
-    /// One more line, at a simulated time in milliseconds.
+    /// Adds a line at a simulated time in milliseconds.
     pub fn line(&mut self, now_ms: u64, what: fmt::Arguments<'_>) {
         let line = format!("{:>3}.{:03}  {what}", now_ms / 1000, now_ms % 1000);
         self.mix(line.as_bytes());
@@ -24,7 +24,7 @@ impl Trace {
         }
     }
 
-    /// Bytes that count for the hash but are not shown (FNV-1a).
+    /// Adds bytes to the hash (FNV-1a) without showing them.
     pub fn mix(&mut self, bytes: &[u8]) {
         for byte in bytes {
             self.hash = (self.hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);

@@ -1,7 +1,7 @@
-//! What nodes do when all is well: a workload proposes commands and is told what became of them.
+//! A workload proposes commands for each node and receives their outcomes.
 //!
-//! The simulator brings the faults. A workload keeps what a node's process keeps in memory, and forgets it when it
-//! is told that the process died; so the pure machines of calls and registrations can stand behind this trait.
+//! The simulator injects the faults. A workload holds the in-memory state of each node's process and drops it when the
+//! process dies, so the real call and registration machines can run behind this trait.
 
 mod calls;
 mod machines;
@@ -15,18 +15,18 @@ use super::random::Random;
 pub use machines::Machines;
 pub use mixed::Mixed;
 
-/// What a node sees when it acts.
+/// A node's view when it runs its workload.
 #[derive(Debug, Clone, Copy)]
 pub struct View<'a> {
-    /// Which node.
+    /// The node.
     pub node: NodeId,
-    /// Its process.
+    /// The incarnation of the node's process.
     pub incarnation: Incarnation,
-    /// Simulated milliseconds since the world began: every node's steady clock.
+    /// Simulated milliseconds since the start, which is every node's monotonic clock.
     pub steady_ms: u64,
-    /// Cluster time as it believes; may be a little off in both directions.
+    /// The node's estimate of cluster time. It may be slightly off in either direction.
     pub now: ClusterTime,
-    /// Its replica, which may be behind.
+    /// The node's replica, which may lag.
     pub state: &'a State,
 }
 
@@ -37,42 +37,42 @@ impl View<'_> {
     }
 }
 
-/// A workload.
+/// The source of the commands that nodes propose.
 pub trait Workload {
-    /// What the first leader configures before the work begins.
+    /// The initial configuration, which the first leader proposes.
     fn genesis(&mut self) -> Vec<Command>;
 
-    /// What a node proposes now. Called every few simulated milliseconds once its start was acknowledged.
+    /// The commands that a node proposes now. Called every few simulated milliseconds once the node has a lease.
     fn turn(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command>;
 
-    /// Whether it wants [`Workload::rest`].
+    /// Whether [`Workload::settle`] is called in the fault-free period.
     fn works_in_peace(&self) -> bool {
         false
     }
 
-    /// What a node proposes when the working time is over, so that what it had begun can come to its end.
+    /// The commands that a node proposes in the fault-free period to finish its work.
     fn rest(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
         let _ = (view, random);
         Vec::new()
     }
 
-    /// A node's replica applied an entry.
+    /// Called after a node's replica applied an entry.
     fn applied(&mut self, view: View<'_>, applied: &Applied, random: &mut Random) -> Vec<Command> {
         let _ = (view, applied, random);
         Vec::new()
     }
 
-    /// A proposal of a node was answered.
+    /// Called when a node receives a proposal's outcome.
     fn answered(&mut self, node: NodeId, command: &Command, outcome: &Outcome) {
         let _ = (node, command, outcome);
     }
 
-    /// A node's process died: what it kept in memory is gone.
+    /// Called when a node's process dies and loses its in-memory state.
     fn died(&mut self, node: NodeId) {
         let _ = node;
     }
 
-    /// What must hold at the end beyond what the simulator checks.
+    /// The workload's own final checks.
     fn check(&self, history: &History) -> Result<(), String> {
         let _ = history;
         Ok(())

@@ -1,4 +1,4 @@
-//! What must hold. Each check says what does not.
+//! The invariants of the real-cluster simulation.
 
 pub(crate) mod leases;
 pub(crate) mod linearizability;
@@ -6,5 +6,5 @@ pub(crate) mod once;
 pub(crate) mod recovery;
 pub(crate) mod replicas;
 
-/// `Err`: what does not hold.
+/// The result of a check. An error describes the violation.
 pub(crate) type Checked = Result<(), String>;

@@ -1,5 +1,5 @@
-//! What the nodes' clients do: numbers are taken and given back, phones register and leave, calls are made and ended. Each
-//! client works on one node and ends with it; what was not answered by then stays open.
+//! The client workload: claims and releases DIDs, registers and unregisters phones, and creates and ends calls. Each
+//! client runs on one node and dies with it, which leaves the outcome of its pending operation unknown.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,13 +18,13 @@ const NUMBERS: u64 = 3;
 const EXTENSIONS: u64 = 2;
 const PHONES: u64 = 2;
 
-/// What clients share.
+/// State that all clients share.
 #[derive(Clone)]
 pub(crate) struct Clients {
     pub(crate) record: Record,
-    /// They begin nothing more.
+    /// When set, clients start no new operations.
     pub(crate) quiet: Arc<AtomicBool>,
-    /// Mutant: a read that must be consistent takes the node's own view.
+    /// For the mutant: a linearizable read uses the local state without a read index.
     pub(crate) reads_own_view: bool,
 }
 
@@ -61,7 +61,7 @@ fn put_extension(tenant: &str, number: u64) -> ConfigChange {
     ConfigChange::put(tenant, extension)
 }
 
-/// What came of a command: an outcome by the state, or nothing known.
+/// Proposes a command. Returns `None` if the outcome is unknown.
 pub(crate) async fn put(node: &Cluster, command: Command) -> Option<Outcome> {
     let principal = Principal::Node(node.node_id());
     match node.propose(principal, None, command).await {
@@ -70,13 +70,13 @@ pub(crate) async fn put(node: &Cluster, command: Command) -> Option<Outcome> {
     }
 }
 
-/// The state as it is at some instant between call and return.
+/// A linearizable read of the state.
 pub(crate) async fn read(node: &Cluster) -> Option<Arc<State>> {
     let position = node.read_index().await.ok()?;
     node.wait_applied(position, Duration::from_secs(2)).await.then(|| node.view())
 }
 
-/// A refusal that leaves open whether a first try was carried out.
+/// Whether a refusal leaves it unknown if an earlier copy of the proposal was applied.
 fn is_open(outcome: &Outcome) -> bool {
     matches!(outcome, Err(Refusal::OutcomeForgotten | Refusal::StaleIncarnation))
 }
@@ -89,7 +89,7 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    /// Goes on until it is to be quiet.
+    /// Runs random operations until stopped.
     pub(crate) async fn run(mut self) {
         while !self.node.announced(Duration::from_secs(5)).await {}
         while !self.clients.quiet.load(Ordering::Relaxed) {
@@ -103,13 +103,13 @@ impl Client {
         }
     }
 
-    /// An operator hands leadership to this node.
+    /// Transfers leadership to this node, as an operator would.
     async fn lead(&mut self) {
         let refused = self.node.transfer_leader(self.node.node_id()).await;
         drop(refused);
     }
 
-    /// A consistent read.
+    /// A linearizable read.
     async fn read(&mut self) -> Option<Arc<State>> {
         if self.clients.reads_own_view { Some(self.node.view()) } else { read(&self.node).await }
     }
@@ -171,7 +171,7 @@ impl Client {
             None => called.answer(None),
             Some(outcome) if is_open(&outcome) => called.answer(None),
             Some(Ok(_)) => called.answer(Some(BindingSaid::Done)),
-            // The view was too old: nothing was done, and the phone would be told to try again.
+            // The view was stale, so the command had no effect. A real phone would be asked to retry.
             Some(Err(_)) => called.forget(),
         }
     }
@@ -212,7 +212,7 @@ impl Client {
         }
     }
 
-    /// A call that is made and, if all goes well, ended.
+    /// Creates a call and, if that succeeds, ends it.
     async fn on_a_call(&mut self) {
         let (id, view) = (CallId(self.random.id()), self.node.view());
         let party = |number: &str| Party { name: String::new(), number: number.into() };

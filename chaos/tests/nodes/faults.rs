@@ -1,4 +1,4 @@
-//! What goes wrong, when, and when it is mended: all of it drawn from the seed.
+//! Injects and undoes faults on a schedule generated from the seed.
 
 use std::time::Duration;
 
@@ -7,14 +7,14 @@ use tandem_chaos::world::Random;
 
 use crate::world::World;
 
-/// The script of a run.
+/// The fault schedule of a run.
 pub(crate) struct Faults {
     agenda: Agenda<Happening>,
     random: Random,
     pub(crate) count: Count,
 }
 
-/// How often each thing went wrong.
+/// The number of faults of each kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Count {
     pub(crate) kills: usize,
@@ -50,10 +50,10 @@ enum Happening {
 }
 
 const NODES: usize = 3;
-/// Delays on an ordinary day.
+/// The range of network delays without a fault.
 const DELAY_US: (u64, u64) = (500, 3_000);
 const SYNC: Duration = Duration::from_millis(1);
-/// Clocks that drift within what leases allow for: 10 in 1,000 between any two.
+/// Clock drift within the bound that leases allow: 1% between any two clocks.
 const DRIFT_PPM: u64 = 4_900;
 
 impl Faults {
@@ -69,7 +69,7 @@ impl Faults {
         faults
     }
 
-    /// Lets happen what is due at a time since the beginning.
+    /// Runs the events that are due by `at_ms` after the start.
     pub(crate) fn until(&mut self, at_ms: u64, world: &mut World) {
         while let Some(happening) = self.agenda.next(at_ms) {
             match happening {
@@ -83,7 +83,7 @@ impl Faults {
         }
     }
 
-    /// Mends everything.
+    /// Undoes all faults.
     pub(crate) fn end(&mut self, world: &mut World) {
         for from in 0..NODES {
             self.mend(Happening::Mend((0..NODES).map(|to| (from, to)).collect()), world);
@@ -123,7 +123,7 @@ impl Faults {
         }
     }
 
-    /// Any node, the leader more often.
+    /// A random node, biased towards the leader.
     fn victim(&mut self, world: &World) -> usize {
         let any = self.random.between(0, NODES as u64 - 1) as usize;
         let leads = self.random.chance(400).then(|| world.leader()).flatten();
@@ -160,7 +160,7 @@ impl Faults {
         self.agenda.enter(pause, Happening::Resume(at));
     }
 
-    /// Cuts a machine off, or one of its links, both ways or one.
+    /// Blocks one or all of a machine's links, in one or both directions.
     fn cut(&mut self, at: usize, world: &mut World) {
         self.count.cuts += 1;
         let all = self.random.chance(500);
@@ -185,7 +185,7 @@ impl Faults {
         }
     }
 
-    /// The network, or a disk.
+    /// Slows down the network or a disk.
     fn slow(&mut self, at: usize, world: &World) {
         self.count.slow += 1;
         if self.random.chance(500) {
@@ -205,7 +205,7 @@ impl Faults {
         world.machines[at].host.faults().fail_syncs(syncs);
     }
 
-    /// Somebody sets a wall clock wrong.
+    /// Sets a machine's wall clock to a wrong time.
     fn set_clock(&mut self, at: usize, world: &World) {
         self.count.clocks += 1;
         let ahead = self.random.between(0, 20_000) as i64 - 10_000;

@@ -1,4 +1,4 @@
-//! A machine with a node on it: a process is a runtime, and its end is the drop of that.
+//! A simulated machine that runs one node. A process is a Tokio runtime, and killing the process drops the runtime.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -21,21 +21,21 @@ pub(crate) struct Machine {
     process: Option<Process>,
     lease: Duration,
     powerless: bool,
-    /// A stopped process is behind by this.
+    /// The time that has passed while the process was paused.
     behind: Duration,
     stopped: bool,
 }
 
-/// A process. What it is made of goes in this order.
+/// A node's process. The fields are dropped in this order.
 struct Process {
     cluster: Arc<Mutex<Option<Cluster>>>,
-    /// Why it can't go on.
+    /// The reason why the node failed.
     failed: Arc<Mutex<Option<String>>>,
     runtime: Runtime,
 }
 
-/// So begins the word of a node that did not start.
-pub(crate) const NOT_STARTED: &str = "it does not start";
+/// The prefix of the failure message of a node that did not start.
+pub(crate) const NOT_STARTED: &str = "failed to start";
 
 fn timing(lease: Duration) -> Timing {
     Timing {
@@ -80,7 +80,7 @@ impl Machine {
         }
     }
 
-    /// Begins a process without a node yet.
+    /// Creates a process without starting a node in it.
     fn begin(&mut self) {
         let host = self.host.clone();
         let runtime = Builder::new_current_thread()
@@ -88,12 +88,12 @@ impl Machine {
             .start_paused(true)
             .on_thread_start(move || std::mem::forget(host.enter()))
             .build()
-            .expect("a runtime");
+            .expect("cannot build a runtime");
         self.process = Some(Process { cluster: Arc::default(), failed: Arc::default(), runtime });
         (self.behind, self.stopped) = (Duration::ZERO, false);
     }
 
-    /// Starts the node, in the process that there is or in a new one; then its clients begin.
+    /// Starts the node, in the existing process or a new one, and then its clients.
     pub(crate) fn start(&mut self, clients: Vec<(Random, Clients)>) {
         if std::mem::take(&mut self.powerless) {
             self.host.power_on();
@@ -119,7 +119,7 @@ impl Machine {
         });
     }
 
-    /// Lets this machine's time pass.
+    /// Advances this machine's time.
     pub(crate) fn advance(&mut self, span: Duration) {
         let Some(process) = &self.process else { return };
         if self.stopped {
@@ -136,7 +136,7 @@ impl Machine {
         });
     }
 
-    /// Has something done by its process.
+    /// Spawns a task in the machine's process.
     pub(crate) fn spawn<T: Send + 'static>(
         &mut self,
         work: impl Future<Output = T> + Send + 'static,
@@ -144,13 +144,13 @@ impl Machine {
         if self.process.is_none() {
             self.begin();
         }
-        self.process.as_ref().expect("it was just begun").runtime.spawn(work)
+        self.process.as_ref().expect("the process was just created").runtime.spawn(work)
     }
 
-    /// The outcome of what is [done](Machine::spawn).
+    /// The result of a finished task from [`Machine::spawn`].
     pub(crate) fn take<T>(&self, done: JoinHandle<T>) -> T {
-        let process = self.process.as_ref().expect("it runs");
-        process.runtime.block_on(done).expect("it does not panic")
+        let process = self.process.as_ref().expect("the process is not running");
+        process.runtime.block_on(done).expect("the task panicked")
     }
 
     pub(crate) fn cluster(&self) -> Option<Cluster> {
@@ -169,7 +169,7 @@ impl Machine {
         self.stopped = stopped;
     }
 
-    /// Its process is gone at once.
+    /// Kills the process immediately.
     pub(crate) fn kill(&mut self) {
         let _entered = self.host.enter();
         self.host.faults().freeze(true);
@@ -180,10 +180,10 @@ impl Machine {
         self.host.faults().freeze(false);
     }
 
-    /// Its power is gone, and with it what was not synced but for some bytes of each file.
+    /// Simulates a power failure. Each file keeps only `torn` bytes of its unsynced data.
     pub(crate) fn cut_power(&mut self, torn: u64) {
         self.kill();
         self.powerless = true;
-        self.host.cut_power(torn).expect("files can be cut");
+        self.host.cut_power(torn).expect("cannot truncate the files");
     }
 }

@@ -1,9 +1,9 @@
-//! The real cluster under simulation: three nodes of `tandem_cluster` with all that is theirs (openraft, the log, the
-//! archive, RPC over TLS, leases, elections), on simulated machines, in one thread and by simulated time.
+//! Runs the real cluster in simulation: three `tandem_cluster` nodes with openraft, the log, the archive, RPC over TLS,
+//! leases and elections, on simulated machines, in one thread and in simulated time.
 //!
-//! What is simulated: time, the machines' clocks, the network, power. A seed draws what goes wrong and what clients ask. It
-//! does not draw everything: openraft's election timeouts, keys, and the order in which tasks that are ready at one instant
-//! run are not its own, so a seed repeats what goes wrong, and not always what comes of it. Start reading at [`run::run`].
+//! Time, clocks, the network and power are simulated. The seed determines the faults and the clients' operations. It
+//! does not determine openraft's election timeouts, keys, or the order of tasks that are ready at the same instant, so
+//! a seed reproduces the faults but not always their result. Start at [`run::run`].
 
 #![allow(
     clippy::unwrap_used,
@@ -13,7 +13,7 @@
     reason = "a test"
 )]
 #![allow(clippy::cast_possible_truncation, clippy::cast_possible_wrap, reason = "small numbers")]
-#![allow(clippy::print_stdout, reason = "it tells its figures")]
+#![allow(clippy::print_stdout, reason = "the test prints its statistics")]
 #![allow(clippy::disallowed_methods, reason = "the seed to repeat comes from the environment")]
 
 mod checks;
@@ -33,14 +33,14 @@ use world::World;
 
 /// The seeds of `make test`. `NODES_SEEDS` overrides it: `make sim` and `make chaos` run 400.
 const SEEDS: u64 = 20;
-/// A mutant must be caught within so many seeds.
+/// A mutant must be caught within this number of seeds.
 const MUTANT_SEEDS: u64 = 80;
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
 }
 
-/// Runs seeds on all cores: what failed, and how the others went. A failure is told at once.
+/// Runs seeds on all cores, and returns the failures and the reports. Prints each failure immediately.
 fn run_seeds(seeds: std::ops::RangeInclusive<u64>) -> (Vec<Failure>, Vec<Report>) {
     let next = AtomicU64::new(*seeds.start());
     let work = || {
@@ -84,7 +84,7 @@ fn everything_holds_on_real_nodes_whatever_goes_wrong() {
     held.iter().for_each(|report| faults.add(report.faults));
     let sum = |of: fn(&Report) -> usize| held.iter().map(of).sum::<usize>();
     println!(
-        "{} seeds in {:?}: {} operations, {} of them open, {} calls, {} entries, recovered in {} ms at most, {faults:?}",
+        "{} seeds in {:?}: {} operations, {} unanswered, {} calls, {} entries, recovered in {} ms at most, {faults:?}",
         held.len(),
         begun.elapsed(),
         sum(|report| report.operations),
@@ -101,7 +101,7 @@ fn three_nodes_form_a_cluster() {
     World::formed(1, 3).unwrap();
 }
 
-/// A mutant must be caught by one of these checks.
+/// Asserts that one of the checks in `by` detects the mutant.
 fn caught(mutant: Mutant, by: &[&str]) {
     for seed in 1..=MUTANT_SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {

@@ -1,4 +1,4 @@
-//! What clients asked and were answered, by simulated time.
+//! Records the clients' operations and responses in simulated time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -24,10 +24,10 @@ impl Contact {
 
 type Operations<M> = Vec<Option<Operation<<M as Model>::Op, <M as Model>::Said>>>;
 
-/// Histories by what they are about.
+/// Histories by key.
 pub(crate) type Histories<K, M> = BTreeMap<K, Operations<M>>;
 
-/// Clones are handles of the same.
+/// A shared handle to the recorded histories.
 #[derive(Clone)]
 pub(crate) struct Record {
     network: Network,
@@ -38,12 +38,12 @@ pub(crate) struct Record {
 pub(crate) struct Kept {
     pub(crate) numbers: Histories<String, Number>,
     pub(crate) bindings: Histories<Contact, Binding>,
-    /// Calls whose making was acknowledged, and whose end was.
+    /// Calls whose creation was acknowledged. `ended` has those whose end was acknowledged.
     pub(crate) made: BTreeSet<CallId>,
     pub(crate) ended: BTreeSet<CallId>,
 }
 
-/// An operation that was called. Dropped without an answer it stays open.
+/// An invoked operation. If it is dropped without a response, its outcome is unknown.
 pub(crate) struct Called<K, M: Model> {
     record: Record,
     key: K,
@@ -81,7 +81,7 @@ impl Record {
         Called { record: self.clone(), key, at: history.len() - 1, histories }
     }
 
-    /// What is read at the end of everything that was written. No other operation may be under way.
+    /// Records a final read of every key. No other operation may be in flight.
     pub(crate) fn read_all(&self, view: &State) {
         let numbers: Vec<String> = self.kept().numbers.keys().cloned().collect();
         for (number, tenant) in numbers.iter().flat_map(|number| TENANTS.map(|tenant| (number, tenant))) {
@@ -105,7 +105,7 @@ impl Record {
 }
 
 impl<K: Ord, M: Model> Called<K, M> {
-    /// It was answered; `None` leaves open what was done.
+    /// Records the response. `None` means that the outcome is unknown.
     pub(crate) fn answer(self, said: Option<M::Said>) {
         let now_us = self.record.network.now_us();
         self.change(|operation| {
@@ -115,7 +115,7 @@ impl<K: Ord, M: Model> Called<K, M> {
         });
     }
 
-    /// Nothing was done, and nothing said.
+    /// Removes an operation that had no effect and returned nothing.
     pub(crate) fn forget(self) {
         self.change(|operation| *operation = None);
     }
@@ -123,6 +123,6 @@ impl<K: Ord, M: Model> Called<K, M> {
     fn change(&self, change: impl FnOnce(&mut Option<Operation<M::Op, M::Said>>)) {
         let mut kept = self.record.kept();
         let history = (self.histories)(&mut kept).get_mut(&self.key);
-        change(&mut history.expect("it was called")[self.at]);
+        change(&mut history.expect("the operation was not recorded")[self.at]);
     }
 }

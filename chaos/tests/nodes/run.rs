@@ -1,4 +1,4 @@
-//! One run: a cluster forms, its clients work while things go wrong, then there is peace, and everything is looked at.
+//! One run: forms a cluster, runs clients under faults, undoes the faults, and checks the invariants.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,22 +10,22 @@ use crate::faults::{Count, Faults};
 use crate::record::Record;
 use crate::world::World;
 
-/// A rule broken on purpose.
+/// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mutant {
     None,
-    /// Disks say that they synced and have not: log and vote are acknowledged before they are durable.
+    /// Disks ignore syncs, so log entries and votes are acknowledged before they are durable.
     AcknowledgedBeforeSync,
-    /// A consistent read takes what its node has, without asking who leads.
+    /// A linearizable read uses the local state without asking the leader.
     ReadWithoutQuorum,
-    /// A node's clock is much slower than the others': it counts its lease for too long.
+    /// One node's clock is much slower than the others, so it considers its lease valid for too long.
     LeaseCountedTooLong,
 }
 
-/// What a run is told besides its seed.
+/// The parameters of a run, apart from its seed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Options {
-    /// How long things go wrong, by simulated time.
+    /// How long faults are injected, in simulated time.
     pub(crate) length: Duration,
     pub(crate) mutant: Mutant,
 }
@@ -36,7 +36,7 @@ impl Default for Options {
     }
 }
 
-/// How a run ended well.
+/// Statistics of a run that passed.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Report {
     pub(crate) operations: usize,
@@ -44,15 +44,15 @@ pub(crate) struct Report {
     pub(crate) calls: usize,
     pub(crate) applied: u64,
     pub(crate) faults: Count,
-    /// How long all nodes needed after the last mending, in simulated milliseconds.
+    /// The recovery time after the last fault was undone, in simulated milliseconds.
     pub(crate) recovered_ms: u64,
 }
 
-/// How a run ended badly.
+/// A failed run.
 #[derive(Debug)]
 pub(crate) struct Failure {
     pub(crate) seed: u64,
-    /// The check, by its file.
+    /// The name of the failed check.
     pub(crate) check: &'static str,
     pub(crate) what: String,
 }
@@ -60,7 +60,7 @@ pub(crate) struct Failure {
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Failure { seed, check, what } = self;
-        write!(f, "seed {seed}: {check} does not hold: {what}\n  run it alone: make sim SEED={seed}")
+        write!(f, "seed {seed}: check {check} failed: {what}\n  run it alone: make sim SEED={seed}")
     }
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn run(seed: u64, options: Options) -> Result<Report, Failure> {
     let record = Record::new(&world.network);
     let quiet = Arc::new(AtomicBool::new(false));
     let reads_own_view = options.mutant == Mutant::ReadWithoutQuorum;
-    let node = world.node(0).expect("it runs");
+    let node = world.node(0).expect("n1 is not running");
     let made = world.on(0, async move { put(&node, genesis()).await });
     assert!(matches!(made, Some(Ok(_))), "{made:?}");
     world.begin_clients(&Clients { record: record.clone(), quiet: Arc::clone(&quiet), reads_own_view });
@@ -80,18 +80,18 @@ pub(crate) fn run(seed: u64, options: Options) -> Result<Report, Failure> {
     recovery::recovers(&mut world, leases::no_two_brains).map_err(of("recovery"))?;
     let recovered_ms = (world.network.now_us() - mended_us) / 1_000;
     quiet.store(true, Ordering::Relaxed);
-    // The clients' last proposals come to an end.
+    // Let the clients' last proposals finish.
     world.pass(Duration::from_secs(2));
 
     world.no_node_failed().map_err(of("recovery"))?;
-    let node = world.node(0).expect("it runs");
+    let node = world.node(0).expect("n1 is not running");
     let view = world.on(0, async move { read(&node).await });
-    let view = view.ok_or_else(|| of("recovery")("no read after all was mended".into()))?;
+    let view = view.ok_or_else(|| of("recovery")("a read failed after recovery".into()))?;
     record.read_all(&view);
     let (operations, open) = linearizability::histories(&record).map_err(of("linear"))?;
     replicas::same_state(&mut world).map_err(of("replicas"))?;
     let archived = replicas::same_archive(&mut world).map_err(of("replicas"))?;
-    let state = world.node(0).expect("it runs").view();
+    let state = world.node(0).expect("n1 is not running").view();
     once::applied_once(&record, &archived, &state).map_err(of("once"))?;
     let (calls, applied) = (record.kept().made.len(), state.position);
     Ok(Report { operations, open, calls, applied, faults, recovered_ms })

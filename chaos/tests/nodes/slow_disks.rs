@@ -14,7 +14,7 @@ fn failover(seed: u64, lease: Duration, flushes_ms: [u64; 3], is_killed: bool) -
         world.machines[(leader + nth) % 3].host.faults().slow_sync(Duration::from_millis(flush_ms));
     }
     world.pass(Duration::from_secs(3));
-    let leader = world.leader().expect("slow disks alone cost no leader");
+    let leader = world.leader().expect("slow disks alone must not depose the leader");
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     if is_killed {
         world.machines[leader].kill();

@@ -1,4 +1,4 @@
-//! Three machines, their network, and the time that passes for all of them.
+//! The simulated machines, their network and their shared time.
 
 use std::future::Future;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use crate::checks::Checked;
 use crate::clients::Clients;
 use crate::machine::{Machine, NOT_STARTED};
 
-/// The step of time.
+/// The simulation's time step.
 pub(crate) const TICK: Duration = Duration::from_millis(1);
-/// Clients of each node.
+/// The number of clients per node.
 const CLIENTS: usize = 2;
-/// What must come true is waited for so long.
+/// How long to wait for a condition.
 const WAIT: Duration = Duration::from_secs(60);
 
 pub(crate) struct World {
@@ -29,40 +29,40 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Machines, and nothing on them.
+    /// Creates machines without nodes.
     fn empty(seed: u64, count: u8, lease: Duration) -> World {
         let memory = std::path::Path::new("/dev/shm");
         let directory = if memory.is_dir() { tempfile::tempdir_in(memory) } else { tempfile::tempdir() };
-        let directory = directory.expect("a directory");
+        let directory = directory.expect("cannot create a temporary directory");
         let network = Network::new(seed);
         let machines = (0..count).map(|at| Machine::new(&network, at, directory.path(), lease)).collect();
         World { network, machines, random: Random::new(seed), clients: None, _directory: directory }
     }
 
-    /// A cluster of so many voters: the first was initialised, the others have joined.
+    /// Forms a cluster of `count` voters: initialises the first node and joins the others.
     pub(crate) fn formed(seed: u64, count: u8) -> Result<World, String> {
         World::formed_with(seed, count, Duration::from_millis(2_500))
     }
 
-    /// The same with leases of this length.
+    /// Like [`World::formed`], with this lease duration.
     pub(crate) fn formed_with(seed: u64, count: u8, lease: Duration) -> Result<World, String> {
         let mut world = World::empty(seed, count, lease);
         {
             let first = &world.machines[0];
             let _entered = first.host.enter();
-            tandem_cluster::init(first.data()).expect("it is initialised");
+            tandem_cluster::init(first.data()).expect("cluster init failed");
         }
         world.machines[0].start(Vec::new());
-        world.until("the first node is there", |world| world.node(0).is_some())?;
+        world.until("the first node starts", |world| world.node(0).is_some())?;
         for at in 1..usize::from(count) {
-            let node = world.node(0).expect("it runs");
+            let node = world.node(0).expect("n1 is not running");
             let token = world.on(0, async move { node.invite(Role::Full, WAIT).await });
-            let (data, token) = (world.machines[at].data().to_owned(), token.expect("an invitation"));
-            world.on(at, async move { tandem_cluster::join(&data, &token, "").await }).expect("it joins");
+            let (data, token) = (world.machines[at].data().to_owned(), token.expect("invite failed"));
+            world.on(at, async move { tandem_cluster::join(&data, &token, "").await }).expect("join failed");
             world.machines[at].start(Vec::new());
         }
-        world.until("all vote", World::all_vote)?;
-        world.until("all hold leases", |world| world.all_hold_leases())?;
+        world.until("all nodes are voters", World::all_vote)?;
+        world.until("all nodes hold leases", |world| world.all_hold_leases())?;
         Ok(world)
     }
 
@@ -70,7 +70,7 @@ impl World {
         self.machines[at].cluster()
     }
 
-    /// Lets time pass everywhere.
+    /// Advances the network and all machines by one tick.
     pub(crate) fn tick(&mut self) {
         self.network.advance(1_000 * TICK.as_millis() as u64);
         for machine in &mut self.machines {
@@ -84,7 +84,7 @@ impl World {
         }
     }
 
-    /// Lets time pass until it is so.
+    /// Advances time until the condition is met.
     fn until(&mut self, what: &str, met: impl Fn(&mut World) -> bool) -> Checked {
         const LOOK: Duration = Duration::from_millis(100);
         for _ in 0..WAIT.as_millis() / LOOK.as_millis() {
@@ -93,10 +93,10 @@ impl World {
             }
             self.pass(LOOK);
         }
-        Err(format!("never: {what}: {}", self.describe()))
+        Err(format!("timed out waiting until {what}: {}", self.describe()))
     }
 
-    /// Has something done on a machine, while time passes. It must end by itself.
+    /// Runs a task on a machine, and advances time until it finishes. There is no timeout.
     pub(crate) fn on<T: Send + 'static>(
         &mut self,
         at: usize,
@@ -109,7 +109,7 @@ impl World {
         self.machines[at].take(done)
     }
 
-    /// Nodes that start from now on have clients, and those that run too.
+    /// Starts clients on all running nodes, and on every node that starts later.
     pub(crate) fn begin_clients(&mut self, clients: &Clients) {
         self.clients = Some(clients.clone());
         for at in 0..self.machines.len() {
@@ -133,12 +133,12 @@ impl World {
         }
     }
 
-    /// Nothing comes through from one machine to another, or it does again.
+    /// Blocks or unblocks traffic from one machine to another.
     pub(crate) fn cut(&self, (from, to): (usize, usize), cut: bool) {
         self.network.cut(self.machines[from].id, self.machines[to].id, cut);
     }
 
-    /// A node that takes itself for the leader.
+    /// A node that considers itself the leader.
     pub(crate) fn leader(&self) -> Option<usize> {
         (0..self.machines.len()).find(|at| self.node(*at).is_some_and(|node| node.seems_to_lead()))
     }
@@ -150,7 +150,8 @@ impl World {
         })
     }
 
-    /// No node says that it can't go on. One whose disk failed at its start is started again, as its supervisor would.
+    /// Checks that no node has failed. A node that hit a disk error at startup is restarted, as its supervisor would
+    /// do.
     pub(crate) fn no_node_failed(&mut self) -> Checked {
         for at in 0..self.machines.len() {
             match self.machines[at].failure() {
@@ -158,14 +159,14 @@ impl World {
                     self.machines[at].kill();
                     self.restart(at);
                 }
-                Some(why) => return Err(format!("n{} gave up: {why}", at + 1)),
+                Some(why) => return Err(format!("n{} failed: {why}", at + 1)),
                 None => {}
             }
         }
         Ok(())
     }
 
-    /// In a line, for who looks into a failure.
+    /// A one-line summary of all nodes, for failure messages.
     pub(crate) fn describe(&self) -> String {
         let each = self.machines.iter().map(|machine| {
             let _entered = machine.host.enter();

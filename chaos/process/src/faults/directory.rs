@@ -1,5 +1,5 @@
-//! A data directory is kept at one time and put back at a later one, file by file into the same files, as a backup program
-//! does: no look at the directory alone can tell.
+//! Backs up a data directory and later restores it in place, file by file, as a backup program does. The restore cannot
+//! be detected from the directory alone.
 
 use crate::world::World;
 use anyhow::Context;
@@ -12,24 +12,24 @@ fn kept(world: &World, node: usize) -> PathBuf {
     world.folder(node).join("kept")
 }
 
-/// Stops the node, copies its directory, starts it again.
+/// Stops the node, copies its data directory, and restarts it.
 pub(super) fn keep(world: &World, node: usize) -> anyhow::Result<()> {
-    let worker = world.worker(node).context("the node runs")?;
-    crate::world::signal(world.guard(node).context("the node runs")?, Signal::TERM)?;
+    let worker = world.worker(node).context("the node is not running")?;
+    crate::world::signal(world.guard(node).context("the node is not running")?, Signal::TERM)?;
     super::await_gone(worker)?;
     copy(&world.data(node), &kept(world, node))?;
     world.start(node)?;
     world.await_whole(Duration::from_secs(40))
 }
 
-/// Makes the directory what it was when it was kept.
+/// Restores the data directory from the backup.
 pub(super) fn put_back(world: &World, node: usize) -> anyhow::Result<()> {
     let (from, to) = (kept(world, node), world.data(node));
     prune(&from, &to)?;
     copy(&from, &to)
 }
 
-/// Copies what is in a folder into the files that are there already, or new ones. Sockets are left out.
+/// Copies a directory recursively, overwriting existing files in place. Skips sockets.
 fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from).with_context(|| from.display().to_string())? {
@@ -38,7 +38,7 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
         if kind.is_dir() {
             copy(&entry.path(), &target)?;
         } else if kind.is_file() {
-            // A file that is there stays the same file, with other content.
+            // An existing file keeps its inode.
             fs::write(&target, fs::read(entry.path())?)?;
             fs::set_permissions(&target, entry.metadata()?.permissions())?;
         }
@@ -46,7 +46,7 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Removes what was not there then.
+/// Removes files that are not in the backup.
 fn prune(from: &Path, at: &Path) -> anyhow::Result<()> {
     for entry in fs::read_dir(at)? {
         let entry = entry?;

@@ -1,5 +1,5 @@
-//! A write was applied once, by the audit of each node, though it was tried at several nodes and sent once more after its
-//! acknowledgement; that last time did nothing, and the node said that an earlier request had done it.
+//! Each node's audit log shows every write once, although the write was retried at several nodes and sent again after
+//! its acknowledgement. That last request must have no effect, and the node must report it as a replay.
 
 use super::Judgement;
 use crate::history::{Again, History};
@@ -21,11 +21,11 @@ pub(super) fn judge(history: &History) -> Judgement {
             Some(Again::Other(201)) => {
                 judgement.broken.push(format!("{} made a second token under one key", write.key));
             }
-            // A node that can't do anything now says nothing of the key.
+            // A 5xx response says nothing about the key.
             Some(Again::Other(500..) | Again::Replayed) | None => {}
             Some(Again::Other(status)) => {
                 judgement.broken.push(format!(
-                    "{} was answered {status} when sent again: its key is forgotten",
+                    "{} was answered {status} when sent again: its idempotency key was lost",
                     write.key
                 ));
             }
@@ -33,7 +33,7 @@ pub(super) fn judge(history: &History) -> Judgement {
     }
     judgement.looked_at = history.writes.len() * history.end.len();
     let replayed = history.writes.iter().filter(|write| write.again == Some(Again::Replayed)).count();
-    judgement.figures = format!("{} writes, {replayed} of them sent again and known", history.writes.len());
+    judgement.figures = format!("{} writes, {replayed} recognised as replays", history.writes.len());
     judgement
 }
 
@@ -68,7 +68,7 @@ mod tests {
         let mut history = fixture::history();
         history.writes[0].again = Some(Again::Other(409));
         let found = judge(&history).broken;
-        assert_eq!(found, ["key-0 was answered 409 when sent again: its key is forgotten"]);
+        assert_eq!(found, ["key-0 was answered 409 when sent again: its idempotency key was lost"]);
         history.writes[0].again = Some(Again::Other(503));
         assert!(judge(&history).holds());
     }

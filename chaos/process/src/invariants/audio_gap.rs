@@ -1,4 +1,4 @@
-//! No phone of a standing call that goes on hears nothing for longer than the bound, whatever happens meanwhile.
+//! No phone in a surviving long call has an audio gap longer than the bound.
 
 use super::Judgement;
 use crate::history::History;
@@ -29,10 +29,10 @@ pub(super) fn judge(history: &History) -> Judgement {
     longest.sort_unstable();
     let at = |share: usize| longest.get(longest.len() * share / 100).or(longest.last()).copied().unwrap_or(0);
     if let Some(bound) = history.bounds.audio_gap_p99_ms.filter(|bound| at(99) > *bound) {
-        judgement.broken.push(format!("more than one phone in a hundred heard nothing for {bound} ms"));
+        judgement.broken.push(format!("the p99 audio gap exceeds {bound} ms"));
     }
     judgement.figures =
-        format!("longest silence of a phone: median {} ms, p99 {} ms, worst {} ms", at(50), at(99), at(100));
+        format!("longest audio gap per phone: median {} ms, p99 {} ms, worst {} ms", at(50), at(99), at(100));
     judgement
 }
 
@@ -52,7 +52,7 @@ mod tests {
     fn a_bound_for_most_phones_is_one_of_its_own() {
         let mut history = fixture::history();
         history.bounds.audio_gap_p99_ms = Some(600);
-        assert_eq!(judge(&history).broken, ["more than one phone in a hundred heard nothing for 600 ms"]);
+        assert_eq!(judge(&history).broken, ["the p99 audio gap exceeds 600 ms"]);
     }
 
     #[test]

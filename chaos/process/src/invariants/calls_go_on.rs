@@ -1,5 +1,5 @@
-//! Standing calls end by their phones alone: each came up, and none was ended by the switch or by nobody, but for as many as
-//! the script allows.
+//! Every long call is answered, and ends only when one of its phones hangs up. The script may allow a number of
+//! exceptions.
 
 use super::Judgement;
 use crate::history::History;
@@ -21,7 +21,7 @@ pub(super) fn judge(history: &History) -> Judgement {
             lost.push(format!("{}, {} to {}, at {when}: {why}", phones.tenant, call.from, call.to));
         }
     }
-    judgement.figures = format!("{} standing calls, {} lost", judgement.looked_at, lost.len());
+    judgement.figures = format!("{} long calls, {} lost", judgement.looked_at, lost.len());
     if lost.len() > history.bounds.calls_lost {
         judgement.broken = lost;
     }
@@ -29,10 +29,10 @@ pub(super) fn judge(history: &History) -> Judgement {
     let short: Vec<_> = short.flat_map(|phones| &phones.seen.calls).collect();
     let failed = short.iter().filter(|call| call.failure.is_some() || call.answered_ms.is_none()).count();
     if !short.is_empty() {
-        judgement.figures += &format!("; {} that came and went, {failed} failed", short.len());
+        judgement.figures += &format!("; {} short calls, {failed} failed", short.len());
     }
     if history.bounds.short_calls_lost.is_some_and(|bound| failed > bound) {
-        judgement.broken.push(format!("{failed} of {} calls that came and went failed", short.len()));
+        judgement.broken.push(format!("{failed} of {} short calls failed", short.len()));
     }
     judgement
 }

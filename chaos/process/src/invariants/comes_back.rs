@@ -1,4 +1,4 @@
-//! A node whose fault is over is up again in time, by the word of another node; and at the end all are.
+//! After a fault ends, another node reports the affected node as up within the bound.
 
 use super::Judgement;
 use crate::history::{FaultSeen, History, node_of};
@@ -15,7 +15,7 @@ pub(super) fn judge(history: &History) -> Judgement {
             Some(at) => {
                 let after = at - fault.until_ms;
                 judgement.broken.push(format!(
-                    "n{} was up {after} ms after {} was over",
+                    "n{} was up {after} ms after {} ended",
                     node + 1,
                     fault.what
                 ));
@@ -23,11 +23,11 @@ pub(super) fn judge(history: &History) -> Judgement {
             None => judgement.broken.push(format!("n{} was never up again after {}", node + 1, fault.what)),
         }
     }
-    judgement.figures = format!("back after {slowest} ms at most");
+    judgement.figures = format!("slowest recovery: {slowest} ms");
     judgement
 }
 
-/// Whether no later fault of the same node begins before it could be back.
+/// Whether no later fault hits the same node before its recovery deadline.
 fn is_last(history: &History, fault: &FaultSeen, node: usize) -> bool {
     let within = history.bounds.back_s * 1_000;
     !history.faults.iter().any(|other| {
@@ -38,7 +38,7 @@ fn is_last(history: &History, fault: &FaultSeen, node: usize) -> bool {
     })
 }
 
-/// When another node said first that this one is up and stays so for a second.
+/// The first time from which the other nodes report this node as up for a full second.
 fn up_after(history: &History, node: usize, after_ms: u64) -> Option<u64> {
     let views = history.views.iter().filter(|view| view.at_ms >= after_ms && view.asked != node);
     let mut since = None;

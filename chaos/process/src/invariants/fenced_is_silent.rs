@@ -1,14 +1,13 @@
-//! A node without authority sends no request, and no final response but 503 with Retry-After to new requests and 200 to a
-//! BYE (DESIGN 3), as the phones see it. It is without authority at least from when the log called it down, as the others
-//! told, to when the log called it up again. What it carries for the owner of another's call, as the node that has the
-//! phone's flow, is that owner's word: its session description names the owner's host.
+//! As seen by the phones, a fenced node sends no requests, and no final responses except 503 with Retry-After to a new
+//! request and 200 to a BYE. A node counts as fenced from its `node.down` event until its `node.up` event. It may still
+//! relay another owner's messages over a phone's flow that it holds; their SDP has that owner's address.
 
 use super::{Judgement, one_owner::epoch};
 use crate::history::{History, PhonesSeen};
 use std::net::Ipv4Addr;
 use tandem_phones::monitor::{Heard, Kind};
 
-/// An event is heard later than the node itself knows: what it says just before `node.up` is not held against it.
+/// The node learns that it is up before the event arrives here, so messages this shortly before `node.up` are ignored.
 const EARLIER_MS: u64 = 500;
 
 pub(super) fn judge(history: &History) -> Judgement {
@@ -35,7 +34,7 @@ pub(super) fn judge(history: &History) -> Judgement {
         }
     }
     judgement.figures =
-        format!("{} times without authority, {allowed} messages that are allowed", judgement.looked_at);
+        format!("{} fenced intervals, {allowed} allowed messages", judgement.looked_at);
     judgement
 }
 
@@ -48,7 +47,7 @@ fn may(phones: &PhonesSeen, heard: &Heard, host: Ipv4Addr) -> bool {
     }
 }
 
-/// Who speaks: the host in this session description, or in the last one of the same dialog and epoch.
+/// The owner that sent a message: the address in its SDP, or in the last SDP of the same dialog and epoch.
 fn owner(phones: &PhonesSeen, heard: &Heard) -> Option<Ipv4Addr> {
     let before = phones.seen.heard.iter().rev().filter(|other| {
         let is_same = other.call_id == heard.call_id && epoch(other) == epoch(heard);
@@ -64,7 +63,7 @@ fn told(history: &History, heard: &Heard, index: usize, from: u64) -> String {
         Kind::Response(status) => format!("{status} to {}", heard.method),
     };
     format!(
-        "n{} was called down at {} and sent {what} (CSeq {}) at {}",
+        "n{} was declared down at {} and sent {what} (CSeq {}) at {}",
         index + 1,
         history.time(from),
         heard.cseq,
@@ -78,7 +77,7 @@ mod tests {
     use super::*;
     use crate::invariants::fixture;
 
-    /// What is made of a message that n1 sends while it is down.
+    /// The violations for a message that n1 sends while it is down.
     fn judged(kind: Kind, change: impl FnOnce(&mut Heard)) -> Vec<String> {
         let mut history = fixture::history();
         let heard = &mut history.phones[0].seen.heard;
@@ -106,6 +105,6 @@ mod tests {
         assert_eq!(judged(Kind::Response(100), |_| {}), [""; 0]);
         let other = |heard: &mut Heard| heard.media = "127.0.70.2:20000".parse().ok();
         assert_eq!(judged(Kind::Request, other), [""; 0]);
-        assert_eq!(judged(Kind::Request, |_| {}).len(), 1, "the same of its own");
+        assert_eq!(judged(Kind::Request, |_| {}).len(), 1, "the same request for its own call");
     }
 }

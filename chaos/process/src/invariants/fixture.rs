@@ -1,5 +1,5 @@
-//! A short history in which everything is as it should be: one call of the town from n1 to a phone of n3 loses n1 at 3 s,
-//! goes on at n2, and ends by its phones; a registration and a write every second.
+//! A short history that satisfies all invariants. One call of the tenant `town`, owned by n1 and with its callee on n3,
+//! loses n1 at 3 s, continues on n2 and ends normally. Registrations and writes succeed throughout.
 
 use super::Judgement;
 use crate::history::{
@@ -58,7 +58,7 @@ fn phones() -> PhonesSeen {
     }
 }
 
-/// A call of five seconds that cost something, as the carrier and the shop's phone saw it.
+/// A rated five-second outbound call, as seen by the carrier and the shop's phone.
 fn paid() -> PhonesSeen {
     let call = Call {
         from: "1800".into(),
@@ -71,7 +71,7 @@ fn paid() -> PhonesSeen {
         ..Call::default()
     };
     let seen = Seen { calls: vec![call], ..Seen::default() };
-    PhonesSeen { what: "calls that cost money".into(), tenant: "shop".into(), seen, ..PhonesSeen::default() }
+    PhonesSeen { what: "prepaid calls".into(), tenant: "shop".into(), seen, ..PhonesSeen::default() }
 }
 
 fn end(name: &str) -> NodeEnd {
@@ -121,7 +121,7 @@ fn view(at_ms: u64) -> View {
     }
 }
 
-/// How an invariant is broken by a change to the good history.
+/// Applies a change to the good history and returns the invariant's violations.
 pub(super) fn broken(judge: fn(&History) -> Judgement, change: impl FnOnce(&mut History)) -> String {
     let mut history = history();
     change(&mut history);

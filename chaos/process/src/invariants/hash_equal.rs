@@ -1,4 +1,4 @@
-//! `cluster hash` says that all nodes have the same state and archive.
+//! `cluster hash` reports the same state and archive on all nodes.
 
 use super::Judgement;
 use crate::history::History;
@@ -7,7 +7,7 @@ pub(super) fn judge(history: &History) -> Judgement {
     let (broken, figures) = match &history.hash {
         Some(Ok(said)) => (Vec::new(), said.clone()),
         Some(Err(said)) => (vec![said.clone()], String::new()),
-        None => (vec!["nobody was asked".to_owned()], String::new()),
+        None => (vec!["`cluster hash` was not run".to_owned()], String::new()),
     };
     Judgement { looked_at: history.end.len(), broken, figures }
 }

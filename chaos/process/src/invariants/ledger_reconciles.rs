@@ -1,6 +1,5 @@
-//! The shop's CDRs, ledger and balance agree to the last unit, on each node by itself: every entry has the balance of the one
-//! before it and its own amount, every call that cost something was taken once, nothing is set aside any more, and at no time
-//! was there less than nothing.
+//! On each node, the shop's CDRs, ledger and balance reconcile exactly. Each entry's balance is the previous balance
+//! plus its amount, each rated call is charged once, no reservation remains, and the balance is never negative.
 
 use super::Judgement;
 use crate::history::{History, NodeEnd};
@@ -19,11 +18,11 @@ pub(super) fn judge(history: &History) -> Judgement {
     let first = history.end.first();
     let spent: i64 = first.map(|node| calls(node).values().sum()).unwrap_or_default();
     let entries = first.map_or(0, |node| node.ledger.len());
-    judgement.figures = format!("{entries} entries, {spent} millionths spent by calls");
+    judgement.figures = format!("{entries} entries, {spent} millionths spent on calls");
     judgement
 }
 
-/// What calls cost, by the id of the CDR.
+/// The cost of each call, by CDR id.
 fn calls(node: &NodeEnd) -> BTreeMap<&str, i64> {
     let own = node.cdrs.iter().filter(|cdr| text(cdr, "tenant") == SHOP.name);
     let cost = own.filter_map(|cdr| Some((text(cdr, "id"), micros(cdr.get("cost")?.as_str()?)?)));
@@ -40,14 +39,14 @@ fn broken(node: &NodeEnd) -> Vec<String> {
             continue;
         };
         if balance + amount != after {
-            broken.push(format!("{balance} and {amount} is not {after}: {entry}"));
+            broken.push(format!("{balance} plus {amount} is not {after}: {entry}"));
         }
         if after < 0 {
-            broken.push(format!("more is spent than there was: {entry}"));
+            broken.push(format!("the balance is negative: {entry}"));
         }
         balance = after;
         if text(entry, "kind") == "call" && taken.insert(text(entry, "cdr"), -amount).is_some() {
-            broken.push(format!("a call was taken twice: {entry}"));
+            broken.push(format!("a call was charged twice: {entry}"));
         }
     }
     let costs = calls(node);
@@ -55,7 +54,7 @@ fn broken(node: &NodeEnd) -> Vec<String> {
         let differ = costs.iter().filter(|(id, cost)| taken.get(*id) != Some(*cost));
         let unknown = taken.iter().filter(|(id, _)| !costs.contains_key(*id));
         let named: Vec<_> = differ.chain(unknown).map(|(id, cost)| format!("{id} ({cost})")).collect();
-        broken.push(format!("CDRs and ledger tell different costs of {}", named.join(", ")));
+        broken.push(format!("CDRs and ledger disagree on the cost of {}", named.join(", ")));
     }
     let shown = ["balance", "reserved"].map(|field| micros(text(&node.account, field)));
     if shown != [Some(balance), Some(0)] {
@@ -85,12 +84,12 @@ mod tests {
             node.ledger.insert(0, again);
             node.account["balance"] = "0.910001".into();
         });
-        assert!(twice.starts_with("n1: a call was taken twice"), "{twice}");
+        assert!(twice.starts_with("n1: a call was charged twice"), "{twice}");
         let never = broken(|node| {
             node.ledger.remove(0);
             node.account["balance"] = "1.010001".into();
         });
-        assert_eq!(never, "n1: CDRs and ledger tell different costs of 9-1 (50000)");
+        assert_eq!(never, "n1: CDRs and ledger disagree on the cost of 9-1 (50000)");
     }
 
     #[test]
@@ -100,7 +99,7 @@ mod tests {
         let reserved = broken(|node| node.account["reserved"] = "0.000001".into());
         assert!(reserved.contains("the ledger ends with"), "{reserved}");
         let entry = broken(|node| node.ledger[0]["amount"] = "-0.049999".into());
-        assert!(entry.contains("1010001 and -49999 is not 960001"), "{entry}");
+        assert!(entry.contains("1010001 plus -49999 is not 960001"), "{entry}");
     }
 
     #[test]
@@ -109,6 +108,6 @@ mod tests {
             node.ledger[0]["amount"] = "-1.010002".into();
             node.ledger[0]["balance"] = "-0.000001".into();
         });
-        assert!(found.contains("more is spent than there was"), "{found}");
+        assert!(found.contains("the balance is negative"), "{found}");
     }
 }

@@ -1,5 +1,5 @@
-//! The memory of each node's process comes back to the level that it had before the first fault, when the standing calls
-//! were up; what grew with the archive and the tables is within the bound.
+//! Each node's memory returns to its level before the first fault, when the long calls were up. The bound allows for
+//! the growth of the archive and tables.
 
 use super::Judgement;
 use crate::history::History;
@@ -12,10 +12,10 @@ pub(super) fn judge(history: &History) -> Judgement {
         let (before, after) = (before_kb / 1024, node.memory_kb / 1024);
         figures.push(format!("{} {before} to {after} MB", node.name));
         if node.memory_kb == 0 {
-            judgement.broken.push(format!("{}: it does not run", node.name));
+            judgement.broken.push(format!("{}: not running", node.name));
         }
         if after > before + history.bounds.memory_growth_mb {
-            judgement.broken.push(format!("{}: {after} MB, and {before} MB before", node.name));
+            judgement.broken.push(format!("{}: {after} MB, up from {before} MB", node.name));
         }
     }
     judgement.figures = figures.join(", ");
@@ -31,8 +31,8 @@ mod tests {
     fn a_node_that_grows_or_is_gone_is_found() {
         let mut history = fixture::history();
         history.end[1].memory_kb = 900 * 1024;
-        assert_eq!(judge(&history).broken, ["n2: 900 MB, and 100 MB before"]);
+        assert_eq!(judge(&history).broken, ["n2: 900 MB, up from 100 MB"]);
         history.end[1].memory_kb = 0;
-        assert_eq!(judge(&history).broken, ["n2: it does not run"]);
+        assert_eq!(judge(&history).broken, ["n2: not running"]);
     }
 }

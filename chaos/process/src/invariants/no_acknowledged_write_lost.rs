@@ -1,5 +1,5 @@
-//! What a node said yes to is there at the end, on all nodes: registrations, and writes of the API. A registration goes
-//! with its node when an operator removes that from the cluster; the log's own event has to say so.
+//! All acknowledged registrations and API writes are on all nodes at the end. Removing a node from the cluster also
+//! removes its registrations; that is accepted only if an event reports it.
 
 use super::Judgement;
 use crate::history::{History, NodeEnd, Registration};
@@ -36,7 +36,7 @@ pub(super) fn judge(history: &History) -> Judgement {
     }
     judgement.looked_at = (registered.len() + written.len()) * history.end.len();
     judgement.figures = format!(
-        "{} registrations, {} writes, {} registrations went with their node",
+        "{} registrations, {} writes, {} registrations removed with their node",
         registered.len(),
         written.len(),
         gone.len()
@@ -55,7 +55,7 @@ fn contact(registration: &Value) -> Option<(String, String)> {
     Some((text("number")?, user))
 }
 
-/// What the log ended when a node was removed.
+/// The registrations that the state machine removed together with a node.
 fn gone_with_their_node(history: &History) -> BTreeSet<(String, String)> {
     if !history.events.iter().any(|event| event.name == "node.removed") {
         return BTreeSet::new();

@@ -1,14 +1,14 @@
-//! When all phones have hung up, no call is left over: none in the tables, and no port of the media. Where nobody called,
-//! nothing can be left, and that is no proof.
+//! After all phones have hung up, no call remains in the tables and no RTP port remains allocated. A run without calls
+//! is inconclusive.
 
 use super::Judgement;
 use crate::history::{History, NodeEnd};
 use crate::world;
 use std::collections::BTreeMap;
 
-/// What is zero when there are no calls.
+/// Gauges that are zero when there are no calls.
 const ZERO: [&str; 3] = ["tandem_calls_active", "tandem_state_calls", "tandem_rtp_sessions"];
-/// What is as many as the config gives then.
+/// The gauge that equals the configured number of port pairs when there are no calls.
 const FREE: &str = "tandem_rtp_port_pairs_free";
 
 pub(super) fn judge(history: &History) -> Judgement {
@@ -20,24 +20,24 @@ pub(super) fn judge(history: &History) -> Judgement {
     if history.calls().next().is_none() {
         judgement.looked_at = 0;
     }
-    judgement.figures = format!("{} pairs of ports free on each node", world::rtp_port_pairs());
+    judgement.figures = format!("{} RTP port pairs free on each node", world::rtp_port_pairs());
     judgement
 }
 
-/// Each gauge, and what it shows when nothing is left.
+/// Each gauge with its expected value on an idle node.
 fn gauges() -> impl Iterator<Item = (&'static str, f64)> {
     ZERO.into_iter().map(|gauge| (gauge, 0.0)).chain([(FREE, world::rtp_port_pairs())])
 }
 
-/// What a node's metrics show to be left, in words.
+/// Describes the leaks that a node's metrics show.
 pub(crate) fn left_by(metrics: &BTreeMap<String, f64>) -> Vec<String> {
     let mut left = Vec::new();
     for (gauge, wanted) in gauges() {
         match metrics.get(gauge) {
-            None => left.push(format!("it shows no {gauge}")),
+            None => left.push(format!("{gauge} is missing")),
             Some(shown) if *shown == wanted => {}
             Some(shown) if gauge == FREE => {
-                left.push(format!("{shown} pairs of ports are free, not {wanted}"));
+                left.push(format!("{shown} RTP port pairs are free, not {wanted}"));
             }
             Some(shown) => left.push(format!("{gauge} is {shown}")),
         }
@@ -73,7 +73,7 @@ mod tests {
         };
         assert_eq!(set("tandem_rtp_sessions", 2.0), "n2: tandem_rtp_sessions is 2");
         assert_eq!(set("tandem_calls_active", 1.0), "n2: tandem_calls_active is 1");
-        assert_eq!(set(FREE, 4_999.0), "n2: 4999 pairs of ports are free, not 5000");
+        assert_eq!(set(FREE, 4_999.0), "n2: 4999 RTP port pairs are free, not 5000");
     }
 
     #[test]
@@ -98,7 +98,7 @@ mod tests {
         let found = broken(|node| {
             node.metrics.remove(FREE);
         });
-        assert_eq!(found, "n2: it shows no tandem_rtp_port_pairs_free");
+        assert_eq!(found, "n2: tandem_rtp_port_pairs_free is missing");
         assert_eq!(broken(|node| node.metrics.clear()).lines().count(), 4);
     }
 }

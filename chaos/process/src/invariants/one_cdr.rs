@@ -1,5 +1,5 @@
-//! One CDR per attempt, the same on all nodes, and right. An attempt whose caller was never answered may have none, when its
-//! node died before anything of it was committed; never two.
+//! Each attempt has one correct CDR, identical on all nodes. An unanswered attempt may have none, if its node died
+//! before committing anything. No attempt has two.
 
 use super::Judgement;
 use crate::history::History;
@@ -43,11 +43,11 @@ fn differences(history: &History) -> Vec<String> {
     for node in &history.end {
         let own = all(&node.cdrs);
         if own.len() != node.cdrs.len() {
-            broken.push(format!("{}: a CDR is there twice", node.name));
+            broken.push(format!("{}: duplicate CDR", node.name));
         }
         let different = own.symmetric_difference(&first).count();
         if different > 0 {
-            broken.push(format!("{}: {different} CDRs are not those of the first node", node.name));
+            broken.push(format!("{}: {different} CDRs differ from the first node's", node.name));
         }
     }
     broken
@@ -59,14 +59,15 @@ fn counted((tenant, from, to): &Who, calls: &[&Call], cdrs: &[&Value]) -> Option
     let is_right = cdrs.len() <= calls.len() && with_answer >= answered;
     (!is_right).then(|| {
         format!(
-            "{tenant}, {from} to {to}: {} attempts of which {answered} were answered, {} CDRs of which {with_answer} say so",
+            "{tenant}, {from} to {to}: {} attempts ({answered} answered), {} CDRs ({with_answer} answered)",
             calls.len(),
             cdrs.len()
         )
     })
 }
 
-/// The bill of a pair that talked once; a call whose end nobody heard in time is billed to what the switch knows.
+/// Checks the billed duration for a pair of phones that had one call. Failed calls are skipped, because Tandem can only
+/// bill them up to the last time that it knows of.
 fn billed(history: &History, (tenant, from, to): &Who, calls: &[&Call], cdrs: &[&Value]) -> Option<String> {
     let ([call], [cdr]) = (calls, cdrs) else { return None };
     let (Some(answered), Some(hung_up), None) = (call.answered_ms, call.hung_up_ms, &call.failure) else {
@@ -74,7 +75,7 @@ fn billed(history: &History, (tenant, from, to): &Who, calls: &[&Call], cdrs: &[
     };
     let talked_ms = hung_up.saturating_sub(answered);
     let billed_ms = cdr.get("billed_s")?.as_u64()? * 1_000;
-    // It is rounded to the nearest second.
+    // `billed_s` is rounded to the nearest second.
     let off_ms = billed_ms.abs_diff(talked_ms).saturating_sub(500);
     (off_ms > history.bounds.billed_off_s * 1_000)
         .then(|| format!("{tenant}, {from} to {to}: billed {billed_ms} ms, talked {talked_ms} ms"))
@@ -98,7 +99,7 @@ mod tests {
                 node.cdrs.push(second);
             }
         });
-        assert!(found.contains("1 attempts of which 1 were answered, 2 CDRs"), "{found}");
+        assert!(found.contains("1 attempts (1 answered), 2 CDRs"), "{found}");
     }
 
     #[test]
@@ -110,7 +111,7 @@ mod tests {
     #[test]
     fn nodes_that_tell_different_cdrs_are_found() {
         let found = broken(|history| history.end[2].cdrs[0]["billed_s"] = 11.into());
-        assert!(found.contains("n3: 2 CDRs are not those of the first node"), "{found}");
+        assert!(found.contains("n3: 2 CDRs differ from the first node's"), "{found}");
     }
 
     #[test]

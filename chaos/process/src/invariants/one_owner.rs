@@ -1,6 +1,6 @@
-//! At most one owner acts per call and epoch. The owner is read from the packets that reach the phones: an owner relays the
-//! sound itself, so its session descriptions name its own host; and the epoch is the CSeq block of its requests (DESIGN 4:
-//! the CSeq of an epoch begins at epoch x 65,536). What an older owner sends after a newer one was heard is a breach too.
+//! At most one owner acts per call and epoch, as seen in the packets at the phones. The owner relays the media, so its
+//! SDP has its own address. The CSeq of a request gives the epoch: each epoch's range starts at epoch x 65,536. A
+//! request from an older owner after one from a newer owner is also a violation.
 
 use super::Judgement;
 use crate::history::{History, PhonesSeen};
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use tandem_phones::monitor::{Call, Heard, Kind};
 
-/// Numbers of CSeq that one epoch has.
+/// The size of each epoch's CSeq range.
 pub(super) const BLOCK: u32 = 65_536;
 
 pub(super) fn judge(history: &History) -> Judgement {
@@ -21,7 +21,7 @@ pub(super) fn judge(history: &History) -> Judgement {
             judgement.looked_at += requests.len();
             moved += usize::from(requests.iter().any(|heard| epoch(heard) > 1));
             let who = format!("{}, {} to {}", phones.tenant, call.from, call.to);
-            // Who meet in a room have a call each.
+            // Each conference participant has a separate call.
             let (own, others): (Vec<&Heard>, Vec<&Heard>) = requests
                 .into_iter()
                 .partition(|heard| phones.by != By::Room || heard.call_id == call.caller_id);
@@ -39,7 +39,7 @@ pub(super) fn epoch(heard: &Heard) -> u32 {
     heard.cseq / BLOCK
 }
 
-/// The requests that the phones of a call got.
+/// The requests that a call's phones received.
 fn requests<'a>(phones: &'a PhonesSeen, call: &Call) -> Vec<&'a Heard> {
     phones.seen.heard.iter().filter(|heard| heard.kind == Kind::Request && heard.is_of(call)).collect()
 }
@@ -67,7 +67,7 @@ fn old_after_new(history: &History, requests: &[&Heard], who: &str) -> Vec<Strin
         if epoch(heard) < *newest && heard.method != "ACK" {
             let (when, method, from) = (history.time(heard.at_ms), &heard.method, heard.from);
             broken.push(format!(
-                "{who}: {method} of epoch {} from {from} at {when}, after epoch {newest} was heard",
+                "{who}: {method} of epoch {} from {from} at {when}, after epoch {newest} was seen",
                 epoch(heard)
             ));
         }

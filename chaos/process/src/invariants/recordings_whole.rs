@@ -1,13 +1,13 @@
-//! Of each call that was to be recorded all parts together are as long as the talk, but for what a fault took.
+//! The parts of each call recording add up to the talk time, minus an allowance for each fault.
 
 use super::Judgement;
 use crate::history::History;
 use serde_json::Value;
 use tandem_phones::monitor::Call;
 
-/// A part begins and ends so much later and earlier than its talk, at most.
+/// The allowance for a recording that starts late and ends early.
 const EDGE_MS: u64 = 2_000;
-/// What a lost node's last second, and the way to another one, may take.
+/// The allowance per fault: the lost node's last second of audio, and the failover.
 const FAULT_MS: u64 = 4_000;
 
 pub(super) fn judge(history: &History) -> Judgement {

@@ -1,5 +1,5 @@
-//! Registrations and writes are taken all the time: between two acknowledgements passes no more than the bound, whatever
-//! node is lost.
+//! Registrations and writes stay available: the time between two acknowledgements never exceeds the bound, whichever
+//! node fails.
 
 use super::Judgement;
 use crate::history::History;

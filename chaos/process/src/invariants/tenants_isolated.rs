@@ -1,6 +1,5 @@
-//! Two tenants have the same numbers, and nobody hears or sees anything of the other: no phone rings for a call of another
-//! domain, gets a message of a dialog or sound of a call that is not its own, and no CDR of a tenant tells of a call that
-//! its phones never made.
+//! Two tenants with the same extension numbers are isolated. No phone rings for a call from another domain, or receives
+//! SIP or RTP of another call. No tenant has a CDR for a call that its phones did not make.
 
 use super::Judgement;
 use crate::history::{History, PhonesSeen};
@@ -15,10 +14,10 @@ pub(super) fn judge(history: &History) -> Judgement {
     for phones in &history.phones {
         judgement.looked_at += phones.seen.heard.len();
         judgement.broken.extend(strangers(history, phones));
-        // Where the switch itself speaks, or mixes, no packet tells whose it is.
+        // Packets that Tandem generates or mixes cannot be attributed to a call.
         if phones.seen.crossed > 0 && phones.by == By::Number {
             let (count, what) = (phones.seen.crossed, &phones.what);
-            judgement.broken.push(format!("{what}: {count} packets of sound that are of another call"));
+            judgement.broken.push(format!("{what}: {count} packets of another call's audio"));
         }
     }
     let called: BTreeSet<(&str, &str, &str)> =
@@ -30,7 +29,7 @@ pub(super) fn judge(history: &History) -> Judgement {
             let behind = [By::Queue, By::Room].iter().find_map(|by| text("to").strip_prefix(by.prefix()));
             if !is_known(text("to")) && !behind.is_some_and(is_known) {
                 let name = &node.name;
-                judgement.broken.push(format!("{name}: nobody made the call of this CDR: {cdr}"));
+                judgement.broken.push(format!("{name}: no phone made the call of this CDR: {cdr}"));
             }
         }
     }
@@ -49,7 +48,7 @@ fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
     own.extend(cancelled_legs(phones));
     let is_strange = |heard: &&Heard| {
         let is_call = heard.kind == Kind::Request && heard.method != "OPTIONS" && heard.method != "NOTIFY";
-        // A carrier is shown numbers at its own host, and no tenant's domain.
+        // A carrier sees numbers at its own host, not at a tenant's domain.
         let is_of_domain = heard.from_host == domain || phones.tenant == SHOP.name;
         is_call && !(own.contains(heard.call_id.as_str()) && is_of_domain)
     };
@@ -57,7 +56,7 @@ fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
     strange
         .map(|heard| {
             let (when, Heard { method, from, from_host, .. }) = (history.time(heard.at_ms), heard);
-            format!("{}: {method} from {from} at {when} is of nobody here (From: {from_host})", phones.what)
+            format!("{}: {method} from {from} at {when} matches no call (From: {from_host})", phones.what)
         })
         .collect()
 }
@@ -97,7 +96,7 @@ mod tests {
     #[test]
     fn a_message_of_a_dialog_that_is_not_ones_own_is_found() {
         let found = broken(|history| history.phones[0].seen.heard[0].call_id = "theirs".into());
-        assert!(found.contains("is of nobody here"), "{found}");
+        assert!(found.contains("matches no call"), "{found}");
     }
 
     /// Adds a CANCEL of an unknown leg, which arrives while the history's call rings.
@@ -136,6 +135,6 @@ mod tests {
     #[test]
     fn a_cdr_in_the_wrong_tenant_is_found() {
         let found = broken(|history| history.end[0].cdrs[0]["tenant"] = "village".into());
-        assert!(found.contains("nobody made the call"), "{found}");
+        assert!(found.contains("no phone made the call"), "{found}");
     }
 }

@@ -1,5 +1,5 @@
-//! The picture of one run's time: faults and absences of each node, who leads and when that changed, who owns how many calls,
-//! how many calls are up and phones hear something, and each silence of a phone.
+//! The timeline of one run: each node's faults and downtime, the Raft leader and its terms, calls per owner, the number
+//! of phones that are in a call and that receive audio, and every audio gap.
 
 use super::escaped;
 use crate::history::{History, View, node_of};
@@ -11,7 +11,7 @@ const COLOURS: [&str; 3] = ["#1f6feb", "#d9822b", "#2a9d5c"];
 const LANE: f64 = 18.0;
 const CHART: f64 = 90.0;
 
-/// A picture that grows downwards.
+/// An SVG under construction. Rows are added from top to bottom.
 struct Picture<'a> {
     history: &'a History,
     from_ms: f64,
@@ -20,7 +20,7 @@ struct Picture<'a> {
     body: String,
 }
 
-/// The picture as SVG.
+/// Renders the timeline as SVG.
 pub(super) fn drawn(history: &History) -> String {
     let Some(until_ms) = history.views.last().map(|view| ms(view.at_ms)) else { return String::new() };
     let from_ms = (ms(history.from_ms) - 2_000.0).max(0.0);
@@ -72,7 +72,7 @@ impl Picture<'_> {
         self.label(&format!("n{}", node + 1));
         let history = self.history;
         for (from, until) in history.down(node) {
-            self.bar((from, until), (self.y + 10.0, 5.0), "fill=\"#8b949e\"", "called down by the log");
+            self.bar((from, until), (self.y + 10.0, 5.0), "fill=\"#8b949e\"", "declared down");
         }
         for fault in history.faults.iter().filter(|fault| fault.nodes.contains(&node)) {
             let style = if fault.is_deadly { "fill=\"#c62828\"" } else { "fill=\"#e39b9b\"" };
@@ -83,7 +83,7 @@ impl Picture<'_> {
         self.y += LANE;
     }
 
-    /// A band in the colour of who leads, and a stroke at each new term.
+    /// A band in the leader's colour, with a mark at each new term.
     fn leaders(&mut self) {
         self.label("leader");
         let views = &self.history.views;
@@ -142,9 +142,9 @@ impl Picture<'_> {
         let (up, audible) = (points(|(up, _)| up * 2), points(|(_, audible)| *audible));
         let most = up.iter().chain(&audible).map(|(_, count)| *count).max().unwrap_or(0);
         self.line(&up, most, ("#57606a", "phones in calls that are up"));
-        self.line(&audible, most, ("#8250df", "phones that hear something"));
+        self.line(&audible, most, ("#8250df", "phones that receive audio"));
         let top = format!("of {most}");
-        self.legend(&[("#57606a", "phones up"), ("#8250df", "that hear"), ("#8b949e", &top)]);
+        self.legend(&[("#57606a", "phones up"), ("#8250df", "with audio"), ("#8b949e", &top)]);
         self.y += CHART;
     }
 
@@ -173,12 +173,12 @@ impl Picture<'_> {
 
     fn silences(&mut self) {
         const ROWS: usize = 40;
-        self.label("silences");
+        self.label("audio gaps");
         let mut rows = 0;
         for phones in self.history.standing() {
             let silences = phones.seen.silences.iter();
             for silence in silences.filter(|silence| silence.until_ms >= self.history.from_ms) {
-                let who = if silence.caller { "caller" } else { "called phone" };
+                let who = if silence.caller { "caller" } else { "callee" };
                 let gap = silence.length_ms();
                 let title = format!("{} {} of pair {}: {gap} ms", phones.tenant, who, silence.pair);
                 let y = self.y + 2.0 + number(rows % ROWS) * 2.0;

@@ -1,9 +1,9 @@
-//! Faults drawn from a seed: one after the other, each over before the next begins, each of a kind that can be undone.
+//! Generates random faults from a seed. The faults do not overlap, and each can be undone.
 
 use super::{Direction, Fault, Step, Target};
 use serde_saphyr::Spanned;
 
-/// Numbers from a seed; the same in each run.
+/// A deterministic random number generator.
 struct Choices(u64);
 
 impl Choices {
@@ -32,7 +32,7 @@ const KINDS: [Fault; 9] = [
 const TARGETS: [Target; 6] =
     [Target::N1, Target::N2, Target::N3, Target::Leader, Target::Follower, Target::Owner];
 
-/// Puts drawn steps in the place of each random one.
+/// Replaces each `random` step with generated steps.
 pub(super) fn draw(steps: &mut Vec<Spanned<Step>>, seed: u64) {
     let mut choices = Choices(seed);
     let random: Vec<Spanned<Step>> = steps.extract_if(.., |step| step.value.fault == Fault::Random).collect();
@@ -46,12 +46,12 @@ pub(super) fn draw(steps: &mut Vec<Spanned<Step>>, seed: u64) {
     }
 }
 
-/// One fault that is over after a third of its time, so that the node can come back in the rest.
+/// Generates one fault that lasts a third of its time slot. The node has the rest of the slot to recover.
 fn drawn(choices: &mut Choices, at_s: f64, each_s: f64) -> Step {
     let fault = choices.of(&KINDS).unwrap_or(Fault::KillWorker);
     let node = choices.of(&TARGETS);
     let direction = choices.of(&[Direction::In, Direction::Out]);
-    // Links as long as there are on one continent, and disks that are slow for a disk.
+    // Link delays as within one continent, and sync times of a slow disk.
     let (late_ms, slow_ms) = (10 + choices.below(70), 100 + choices.below(300));
     let delay_ms = u32::try_from(if fault == Fault::SlowDisk { slow_ms } else { late_ms }).ok();
     let loss_percent = u32::try_from(choices.below(5)).ok();

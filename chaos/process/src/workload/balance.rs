@@ -1,6 +1,6 @@
-//! Clients of the API, one at each node, top up the shop's balance and read it by word of the quorum. A top-up is sent again to
-//! other nodes, under the same idempotency key, until one says what became of it. They put in less than the calls cost, so that
-//! these run out of money again and again.
+//! One API client per node tops up the shop's balance and reads it with a linearizable read. A top-up is retried at
+//! other nodes with the same idempotency key until one answers. The top-ups are smaller than the cost of the calls, so
+//! the account runs out of credit repeatedly.
 
 use super::{Told, lock};
 use crate::api::Order;
@@ -10,21 +10,21 @@ use crate::world::content::SHOP;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-/// A node that does not answer for so long is left for the next one.
+/// How long to wait for a node before trying the next one.
 const ANSWER: Duration = Duration::from_secs(2);
-/// One top-up is tried for so long; then its outcome stays open.
+/// How long to retry a top-up. After that, its outcome is unknown.
 const TRIED: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(50);
-/// Between two rounds of a client.
+/// The pause between a client's rounds.
 const ROUND: Duration = Duration::from_millis(1_500);
 
-/// Tops up and reads until told to stop.
+/// Tops up and reads until stopped.
 pub(super) fn keep_on(world: &World, client: usize, told: &Told, clock: Instant) {
     let mut round = 0_usize;
     while !told.is_over() {
         let booking = topped_up(world, (client, round), clock);
         lock(&told.bookings).push(booking);
-        // The next node is asked: it has to know what this one said yes to.
+        // Read from the next node, which must see the write that this node acknowledged.
         let booking = read(world, (client + 1) % 3, clock);
         lock(&told.bookings).push(booking);
         round += 1;
@@ -37,7 +37,7 @@ pub(super) fn keep_on(world: &World, client: usize, told: &Told, clock: Instant)
 
 fn topped_up(world: &World, (client, round): (usize, usize), clock: Instant) -> Booking {
     let reason = format!("client {client}, round {round}");
-    // No two are alike, so that a balance tells which of them it has.
+    // Each amount is unique, so a balance shows which top-ups it includes.
     let amount = format!("0.01{:04}", round * 3 + client + 1);
     let body = format!(r#"{{"kind":"top_up","amount":"{amount}","reason":"{reason}"}}"#);
     let path = format!("/v1/tenants/{}/ledger", SHOP.name);
@@ -70,7 +70,7 @@ fn balance(body: &str) -> Option<i64> {
     micros(said.get("balance")?.as_str()?)
 }
 
-/// An amount such as `-1.25`, in millionths.
+/// Parses an amount such as `-1.25` into millionths.
 pub(crate) fn micros(amount: &str) -> Option<i64> {
     let (sign, amount) = amount.strip_prefix('-').map_or((1, amount), |amount| (-1, amount));
     let (units, places) = amount.split_once('.')?;

@@ -1,4 +1,4 @@
-//! Phones that call and talk: the load phones as a library, each run of them watched.
+//! The call workloads. They run the load-test phones as a library and record what each group observes.
 
 use super::{FLOOD_HOST, PAYING_HOST, Running, SHORT_HOST};
 use crate::history::PhonesSeen;
@@ -16,10 +16,10 @@ use tandem_phones::digest::Algorithm;
 use tandem_phones::monitor::Watch;
 use tandem_phones::register::Phones;
 
-/// How long a phone waits for an answer: as long as people do. Who gave up a BYE sooner would leave its call behind.
+/// How long a phone waits for a response. A phone that gave up on a BYE sooner would leave its call up.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Calls that cost money, in a second.
+/// Prepaid calls per second.
 const PAID_PER_SECOND: f64 = 1.0;
 
 struct Parties {
@@ -73,7 +73,7 @@ fn run<'scope>(
     Running { seen, watch, thread: scope.spawn(move || calls::run(&options)) }
 }
 
-/// A group of standing calls. Every second group is of another tenant, whose numbers are the same.
+/// Starts a group of long calls. Every second group belongs to another tenant with the same extension numbers.
 pub(super) fn standing<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
@@ -104,7 +104,7 @@ pub(super) fn standing<'scope>(
     running
 }
 
-/// The phones of a tenant's calls that come and go, where callers call and callees are registered.
+/// The phones for a tenant's short calls. `nodes` are the callers' node and the callees' node.
 fn short_parties(world: &World, tenant: Tenant, host: usize, nodes: (usize, usize)) -> Parties {
     Parties {
         tenant,
@@ -116,7 +116,7 @@ fn short_parties(world: &World, tenant: Tenant, host: usize, nodes: (usize, usiz
     }
 }
 
-/// Calls that come and go.
+/// Starts the short calls.
 pub(super) fn short<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
@@ -131,10 +131,11 @@ pub(super) fn short<'scope>(
         hold: Duration::from_secs_f64(short.talk_s),
         ..options(world, &parties)
     };
-    run(scope, ("calls that come and go".to_owned(), TOWN, false), options, clock)
+    run(scope, ("short calls".to_owned(), TOWN, false), options, clock)
 }
 
-/// Calls of the shop to outside, by all nodes in turn; the called phones are the carrier. Money for some of them is missing.
+/// Starts the shop's prepaid outbound calls, through all nodes in turn. The callees act as the carrier. Some calls find
+/// no credit.
 pub(super) fn paid<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
@@ -151,10 +152,10 @@ pub(super) fn paid<'scope>(
     };
     options.callers.targets = (0..3).map(|node| world.sip(node)).collect();
     options.callees.first = OUTSIDE;
-    run(scope, ("calls that cost money".to_owned(), SHOP, false), options, clock)
+    run(scope, ("prepaid calls".to_owned(), SHOP, false), options, clock)
 }
 
-/// More calls than a tenant may make, without sound.
+/// Starts calls without audio at a rate above the tenant's limit.
 pub(crate) fn flood<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
@@ -169,7 +170,7 @@ pub(crate) fn flood<'scope>(
         rtp: false,
         ..options(world, &parties)
     };
-    run(scope, (format!("{per_second} calls a second of the crowd"), CROWD, false), options, clock)
+    run(scope, (format!("{per_second} calls per second of tenant crowd"), CROWD, false), options, clock)
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few thousand calls at most")]

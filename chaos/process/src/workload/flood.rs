@@ -1,4 +1,4 @@
-//! Somebody who asks without a proof, as fast as a home line allows: each INVITE is another call, from one of many ports.
+//! A flood of unauthenticated INVITEs, as from a SIP scanner. Each INVITE is a new call from one of many source ports.
 
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::time::{Duration, Instant};
@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use crate::world::content::TOWN;
 
 const PORTS: usize = 64;
-/// So many go out at once, between two short rests.
+/// INVITEs sent between two pauses.
 const BURST: u32 = 20;
 
-/// Asks for `wait`.
+/// Sends INVITEs for `duration`.
 pub(crate) fn strangers(host: Ipv4Addr, to: SocketAddrV4, per_second: f64, wait: Duration) {
     let sockets: Vec<UdpSocket> = (0..PORTS).filter_map(|_| UdpSocket::bind((host, 0)).ok()).collect();
     let began = Instant::now();

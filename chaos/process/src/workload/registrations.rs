@@ -1,5 +1,5 @@
-//! New registrations at all nodes in turn, each with a Contact of its own, so that one which was acknowledged and is gone is
-//! missed.
+//! Sends new registrations to all nodes in turn. Each has a unique Contact, so the loss of an acknowledged one is
+//! detected.
 
 use super::{REGISTERING_HOST, Told, lock};
 use crate::history::Registration;
@@ -13,7 +13,7 @@ use tandem_phones::endpoint::{Endpoint, Event};
 use tandem_phones::message::Message;
 use tandem_phones::monitor::Watch;
 
-/// A phone that is not answered tries no longer; the next one does.
+/// How long a REGISTER waits for a response before the attempt is abandoned.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 struct Phones<'a> {
@@ -31,7 +31,7 @@ struct Attempt {
     challenge: Option<Challenge>,
 }
 
-/// Registers at this rate until told to stop.
+/// Registers at this rate until stopped.
 pub(super) fn keep_on(
     world: &World,
     rate: f64,
@@ -103,7 +103,7 @@ impl Phones<'_> {
         self.endpoint.send(request, to, index);
     }
 
-    /// Gives the attempt that was acknowledged by this.
+    /// Returns the index of the attempt that this event acknowledges, if any.
     fn handle(&mut self, event: Event<()>) -> Option<usize> {
         match event {
             Event::Response { owner, message, .. } => self.answered(owner, &message),

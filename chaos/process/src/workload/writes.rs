@@ -1,7 +1,8 @@
-//! Clients of the API make tokens, each at a node of its own, under an idempotency key that stays the same while it is tried
-//! again elsewhere. What was acknowledged is sent once more under its key, which must do nothing. No try alone can make the
-//! token twice, whatever becomes of the key: its id is taken, and the secret of another try is refused. So a try that the key
-//! has stopped is told from one that the state refuses by the words of the answer.
+//! One API client per node creates tokens, and retries at other nodes with the same idempotency key. An acknowledged
+//! request is sent once more, which must have no effect.
+//!
+//! A retry cannot create the token twice even if the key is lost, because the token's id is taken. Both cases return
+//! 409, so only the response text distinguishes a replay from a conflict.
 
 use super::{Told, lock};
 use crate::api::Order;
@@ -11,15 +12,15 @@ use crate::world::content::VILLAGE;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-/// A node that does not answer for so long is left for the next one.
+/// How long to wait for a node before trying the next one.
 const ANSWER: Duration = Duration::from_secs(2);
-/// One write is tried for so long; then its outcome stays open.
+/// How long to retry a write. After that, its outcome is unknown.
 const TRIED: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(50);
-/// How a node says that the key has done its work (`api/src/routes/tokens.rs`).
+/// The start of the API's error detail for a replay (`api/src/routes/tokens.rs`).
 const REPLAYED: &str = "an earlier request with this Idempotency-Key made the token";
 
-/// Writes at this rate until told to stop.
+/// Writes at this rate until stopped.
 pub(super) fn keep_on(world: &World, (client, rate): (usize, f64), told: &Told, clock: Instant) {
     let began = Instant::now();
     let mut count = 0_usize;
@@ -62,7 +63,7 @@ fn sent(world: &World, node: usize, write: &Write) -> Option<Again> {
     meant(status, &body)
 }
 
-/// What an answer says; `None` when it was cut short.
+/// Classifies a response. Returns `None` if its body is truncated.
 fn meant(status: u16, body: &str) -> Option<Again> {
     if status != 409 {
         return Some(Again::Other(status));

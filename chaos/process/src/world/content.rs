@@ -1,66 +1,66 @@
-//! What is in the cluster: two tenants whose phones have the same numbers, a third one that may make few calls, and a fourth
-//! one that pays for its calls to outside.
+//! The cluster's configuration: two tenants with the same extension numbers, one with a low call rate limit, and one
+//! with prepaid outbound calls.
 
 use crate::script::{By, Group};
 use std::fmt::Write as _;
 use std::net::SocketAddrV4;
 
-/// A tenant by its name and domain.
+/// A test tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Tenant {
-    /// Its name.
+    /// The tenant's name.
     pub(crate) name: &'static str,
-    /// Its domain.
+    /// The tenant's SIP domain.
     pub(crate) domain: &'static str,
-    /// Calls that it may begin in a second.
+    /// The tenant's call rate limit.
     pub(crate) calls_per_second: u32,
 }
 
-/// Everything that has no other tenant.
+/// The default tenant.
 pub(crate) const TOWN: Tenant = Tenant { name: "town", domain: "town.example", calls_per_second: 1_000 };
-/// Every second group of calls; its numbers are the town's.
+/// The tenant of every second group of long calls. It has the same extension numbers as [`TOWN`].
 pub(crate) const VILLAGE: Tenant =
     Tenant { name: "village", domain: "village.example", calls_per_second: 1_000 };
-/// Who calls more than it may.
+/// The tenant that exceeds its call rate limit.
 pub(crate) const CROWD: Tenant = Tenant { name: "crowd", domain: "crowd.example", calls_per_second: 5 };
-/// Who pays in advance for calls to outside.
+/// The tenant with prepaid outbound calls.
 pub(crate) const SHOP: Tenant = Tenant { name: "shop", domain: "shop.example", calls_per_second: 1_000 };
-/// All of them.
+/// All tenants.
 pub(crate) const TENANTS: [Tenant; 4] = [TOWN, VILLAGE, CROWD, SHOP];
 
 /// The password of all phones.
 pub(crate) const PASSWORD: &str = "phones-Secret-1";
 
-/// The callers of a tenant's standing calls, group by group.
+/// The first caller extension of each of a tenant's groups of long calls.
 pub(crate) const CALLERS: [u64; 2] = [1_000, 1_200];
-/// Whom they call.
+/// The first callee extension of each group.
 pub(crate) const CALLEES: [u64; 2] = [1_400, 1_600];
-/// Calls in one group at most.
+/// The most calls in one group.
 pub(crate) const GROUP_MAX: usize = 200;
-/// Groups at most: two of each tenant that has phones for them.
+/// The most groups: two each for [`TOWN`] and [`VILLAGE`].
 pub(crate) const GROUPS_MAX: usize = 4;
-/// The callers of calls that come and go.
+/// The first caller extension for short calls.
 pub(crate) const SHORT_CALLERS: u64 = 1_800;
-/// Whom they call.
+/// The first callee extension for short calls.
 pub(crate) const SHORT_CALLEES: u64 = 1_900;
-/// Pairs of phones for calls that come and go.
+/// Pairs of phones for short calls.
 pub(crate) const SHORT_PAIRS: u64 = 50;
-/// Extensions that only register.
+/// The first of the extensions that only register.
 pub(crate) const REGISTERING: u64 = 5_000;
-/// How many of those.
+/// The number of extensions that only register.
 pub(crate) const REGISTERING_COUNT: u64 = 200;
 
-/// The first of the numbers outside that the shop calls, as it dials them: in their country, a plus stands before them.
+/// The first PSTN number that the shop dials. The dial rules turn it into E.164 by adding a `+`.
 pub(crate) const OUTSIDE: u64 = 12_125_550_100;
 
-/// What the shop has, and how it calls. A call of three seconds costs 0.03.
+/// The shop's dial rules and prepaid account. A three-second call costs 0.03.
 fn account() -> String {
     "    dial_rules: {country: \"1\", international: \"011\", national: \"1\"}\n    currency: USD\n    \
      account: {balance: \"0.10\", rate_deck: retail, guard: {calls_per_minute: 1000}}\n"
         .to_owned()
 }
 
-/// Whose the standing calls of a group are: every second one is of another tenant, whose numbers are the same.
+/// The tenant of a group of long calls.
 pub(crate) fn tenant_of(group: usize) -> Tenant {
     if group.is_multiple_of(2) { TOWN } else { VILLAGE }
 }
@@ -70,7 +70,7 @@ pub(crate) fn first_of(numbers: [u64; 2], group: usize) -> u64 {
     numbers.get(group / 2).copied().unwrap_or_default()
 }
 
-/// What leads callers of groups to whom they talk to: a queue or a room of each, by the number that they dial.
+/// The queues, conferences and numbers for groups that do not dial their callees directly: one for each callee.
 fn leads(tenant: Tenant, groups: &[Group]) -> String {
     let own = groups.iter().enumerate().filter(|(number, _)| tenant_of(*number) == tenant);
     let called = own.flat_map(|(number, group)| {
@@ -101,7 +101,7 @@ fn leads(tenant: Tenant, groups: &[Group]) -> String {
     list("queues", queues) + &list("rooms", rooms) + &list("numbers", numbers)
 }
 
-/// The apply file, with extensions for so many calls in each group, and a carrier at this address.
+/// The apply file, with extensions for `calls` calls in each group and a trunk to `carrier`.
 pub(crate) fn file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4) -> String {
     let numbers = || {
         let standing = CALLERS.into_iter().chain(CALLEES).map(|first| (first, calls));

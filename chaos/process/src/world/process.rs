@@ -1,6 +1,6 @@
-//! One started node, which ends when the standard input of its wrapper closes: so it goes even when the runner is killed or
-//! interrupted. The wrapper outlives both, and a node that does not end in order, as one that stands still, is killed by it:
-//! with the guard, that the wrapper knows, dies the worker.
+//! Runs a node under a shell wrapper that stops it when the wrapper's stdin closes. The node therefore exits even if
+//! the runner is killed or interrupted. If the node does not shut down in time, for example because it is paused, the
+//! wrapper kills the watchdog, and the worker dies with it.
 
 use anyhow::Context;
 use rustix::process::{Pid, Signal, kill_process};
@@ -9,13 +9,14 @@ use std::fs::File;
 use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
 
-/// See the module.
+/// A node's wrapper process.
 pub(crate) struct Process {
     child: Child,
     input: Option<ChildStdin>,
 }
 
-/// Nodes get ten seconds to end calls and close files. `%1` is the guard for as long as it runs, and nobody afterwards.
+/// Gives the node ten seconds to end calls and close files. `%1` refers to the watchdog only while it runs, so a reused
+/// pid is never signalled.
 const SCRIPT: &str = r#"
 trap '' INT TERM
 (trap - INT TERM; exec "$@") &
@@ -30,7 +31,7 @@ wait %1 2>/dev/null
 "#;
 
 impl Process {
-    /// Starts a program whose output goes to the end of a log.
+    /// Starts a program and appends its output to `log`.
     pub(crate) fn start(words: &[OsString], log: &Path) -> anyhow::Result<Process> {
         let log = File::options().create(true).append(true).open(log)?;
         let mut child = Command::new("bash")
@@ -45,12 +46,12 @@ impl Process {
         Ok(Process { child, input })
     }
 
-    /// It shall stop; nobody waits.
+    /// Requests a shutdown without waiting for it.
     pub(crate) fn tell_to_stop(&mut self) {
         self.input = None;
     }
 
-    /// Waits for its end.
+    /// Requests a shutdown and waits for the process to exit.
     pub(crate) fn await_end(mut self) {
         self.tell_to_stop();
         let _ = self.child.wait();
@@ -59,6 +60,6 @@ impl Process {
 
 /// Sends a signal to a process.
 pub(crate) fn signal(pid: u32, signal: Signal) -> anyhow::Result<()> {
-    let process = i32::try_from(pid).ok().and_then(Pid::from_raw).context("a process")?;
+    let process = i32::try_from(pid).ok().and_then(Pid::from_raw).context("invalid pid")?;
     kill_process(process, signal).with_context(|| format!("{signal:?} to process {pid}"))
 }

@@ -1,4 +1,4 @@
-//! What must hold.
+//! The invariants of the lease simulation.
 
 use tandem_state::nodes::lease::Belief;
 use tandem_state::{NodeEpoch, NodeId, State};
@@ -7,7 +7,7 @@ use super::{Work, World};
 use crate::leases::node::Node;
 
 impl<W: Work> World<W> {
-    /// While a node may believe that its lease holds, to its very end, no replica has applied the end of it.
+    /// Checks that no replica has applied the end of a lease that its holder still considers valid.
     pub(super) fn no_two_brains(&self, just_applied: NodeId) -> Result<(), String> {
         for node in self.nodes.values().filter(|node| node.up) {
             let Belief::Until { epoch, until_ms } = node.belief() else { continue };
@@ -17,7 +17,7 @@ impl<W: Work> World<W> {
             let beyond = |other: &&Node| epoch_of(&other.state, node.id) > epoch;
             if let Some(other) = self.nodes.values().find(beyond) {
                 return Err(format!(
-                    "at {} ms, as n{} applied, n{} believes in epoch {epoch} for {} ms more and n{} is past it",
+                    "at {} ms, as n{} applied, n{} holds lease epoch {epoch} for {} ms more, but n{} has ended it",
                     self.agenda.now_ms(),
                     just_applied,
                     node.id,
@@ -38,11 +38,11 @@ impl<W: Work> World<W> {
         }
     }
 
-    /// There was peace: everybody holds a lease, and all replicas agree.
+    /// Checks that after the fault-free period every node holds a lease and has a valid state.
     pub(super) fn settled(&self) -> Result<(), String> {
         for node in self.nodes.values() {
             if !node.up || !node.belief().holds(node.clock(self.agenda.now_ms())) {
-                return Err(format!("n{} holds no lease after a time of peace", node.id));
+                return Err(format!("n{} holds no lease after the fault-free period", node.id));
             }
             node.state.check_invariants().map_err(|broken| broken.to_string())?;
         }

@@ -1,4 +1,4 @@
-//! What goes wrong, by chance.
+//! Random fault injection.
 
 use tandem_state::NodeId;
 
@@ -61,7 +61,7 @@ impl<W: Work> World<W> {
         self.after(50, 6_000, Happening::Restart(id));
     }
 
-    /// A node's process is stopped.
+    /// Pauses a node's process.
     pub(crate) fn pause(&mut self, id: NodeId, until_ms: u64) {
         self.node(id).paused_until_ms = until_ms;
         if self.office.leader() == Some(id) && self.random.chance(700) {
@@ -69,7 +69,7 @@ impl<W: Work> World<W> {
         }
     }
 
-    /// A node is cut off from the log; its phones still reach it.
+    /// Partitions a node from the Raft log. Its phones still reach it.
     pub(crate) fn cut_off(&mut self, id: NodeId, until_ms: u64) {
         self.node(id).cut_until_ms = until_ms;
         if self.office.leader() == Some(id) {

@@ -1,39 +1,39 @@
-//! What nodes do besides keeping their leases: the world calls it where something of it may change.
+//! Hooks for what nodes do besides renewing their leases.
 
 use tandem_state::{Applied, Batch, Command, NodeId, State};
 
 use super::World;
 
-/// The nodes' work, all of them together.
+/// The workload of all nodes.
 pub(crate) trait Work: Sized {
-    /// What of it will happen.
+    /// The workload's own events.
     type Happening;
-    /// After the faults: within it everything must be in order again.
+    /// The length of the fault-free period, within which the cluster must recover.
     const PEACE_MS: u64;
 
-    /// What is in the log from the beginning.
+    /// Commands for the first log entry.
     fn genesis(&self) -> Vec<Command>;
-    /// The world begins.
+    /// Called when the simulation starts.
     fn begin(world: &mut World<Self>);
-    /// Something happens.
+    /// Handles one of the workload's events.
     fn happen(world: &mut World<Self>, happening: Self::Happening) -> Result<(), String>;
-    /// An entry as a replica reads it.
+    /// Lets a mutant alter an entry before a replica applies it.
     fn read(&self, _: &State, entry: &Batch) -> Batch {
         entry.clone()
     }
-    /// A replica applied an entry.
+    /// Called after a replica applied an entry.
     fn applied(world: &mut World<Self>, id: NodeId, entry: &Batch, applied: &Applied) -> Result<(), String>;
-    /// A node's new process knows its replica and nothing else.
+    /// Called when a node's process starts. The process keeps only its replica.
     fn started(world: &mut World<Self>, id: NodeId);
-    /// A node's process is gone.
+    /// Called when a node's process dies.
     fn died(world: &mut World<Self>, id: NodeId);
-    /// Chance strikes the work; false if it leaves it alone, and strikes elsewhere.
+    /// May inject a workload-specific fault. If it returns `false`, the simulator injects one of its own.
     fn fault(world: &mut World<Self>) -> bool;
-    /// There was peace.
+    /// Checks the final state after the fault-free period.
     fn settled(world: &World<Self>) -> Result<(), String>;
 }
 
-/// No work at all.
+/// The empty workload.
 pub(crate) struct Idle;
 
 impl Work for Idle {

@@ -1,4 +1,4 @@
-//! What a phone is to the switch: its password, the challenge that it was given last, and its REGISTER.
+//! A phone's SIP account: its credentials, the last digest challenge, and its REGISTER transaction.
 
 use tandem_sip::digest::{ClientAnswer, ServerChallenge, ha1_md5};
 use tandem_sip::header::Header;
@@ -16,13 +16,13 @@ fn ha1(number: &str) -> String {
     ha1_md5(number, DOMAIN, number)
 }
 
-/// The extension of a phone, whose password is its number.
+/// A phone's extension. The password is the extension number.
 pub(in crate::moves) fn extension(number: String) -> Extension {
     let secret = Digests { md5: ha1(&number), sha256: String::new() };
     Extension { number, secret, ..Extension::default() }
 }
 
-/// See the module.
+/// The registration and authentication state of a phone.
 #[derive(Debug, Default)]
 pub(super) struct Account {
     challenge: Option<String>,
@@ -33,14 +33,14 @@ pub(super) struct Account {
 }
 
 impl Account {
-    /// A node asked for a proof.
+    /// Stores the digest challenge from a 401.
     pub(super) fn is_challenged(&mut self, unauthorized: &Message) {
-        // The last is MD5.
+        // The last challenge is the MD5 one.
         self.challenge = unauthorized.headers(Header::WwwAuthenticate).last().map(str::to_owned);
         self.uses = 0;
     }
 
-    /// The proof for one request, once the phone was asked for one.
+    /// The Authorization value for one request. `None` until the phone has been challenged.
     pub(super) fn proof(&mut self, number: &str, method: &str, uri: &str) -> Option<String> {
         let challenge = ServerChallenge::parse(self.challenge.as_deref()?).ok()?;
         self.uses += 1;
@@ -83,7 +83,7 @@ impl Account {
             100..=199 => {}
             200 => (self.open, self.is_registered) = (None, true),
             401 => return self.register(now_ms, text, home),
-            // It asks again by its timer.
+            // The timer retries the registration.
             _ => {}
         }
         Vec::new()
@@ -101,7 +101,7 @@ impl Account {
         self.open.as_ref().map(|open| open.next_ms.min(open.until_ms))
     }
 
-    /// It wants nothing more.
+    /// Abandons the pending REGISTER.
     pub(super) fn rests(&mut self) {
         self.open = None;
     }

@@ -11,22 +11,22 @@ use super::Sent;
 use super::text::{Asked, Text, contact_node, media_node};
 use crate::world::Random;
 
-/// How far a dialog has come.
+/// The state of a dialog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::moves) enum Stage {
-    /// It calls, or rings.
+    /// The INVITE has no final response yet.
     Early,
-    /// It gave up calling.
+    /// The caller has given up.
     Cancelled,
-    /// It said 200 and waits for the ACK.
+    /// The phone has sent 200 and waits for the ACK.
     Answered,
-    /// Both sides agreed.
+    /// The dialog is confirmed.
     Talking,
-    /// It hung up, or the other side did.
+    /// The dialog has ended.
     Over,
 }
 
-/// What is said again until something is heard.
+/// A message that is retransmitted until it is answered.
 #[derive(Debug, Clone)]
 pub(super) struct Repeated {
     pub(super) message: Message,
@@ -40,7 +40,7 @@ impl Repeated {
         Repeated { message, next_ms: now_ms + 500, wait_ms: 500, until_ms: now_ms + 32_000 }
     }
 
-    /// What is to be said now.
+    /// Returns the message if a retransmission is due.
     pub(super) fn due(&mut self, now_ms: u64) -> Option<Message> {
         if now_ms < self.next_ms {
             return None;
@@ -57,16 +57,16 @@ pub(in crate::moves) struct Dialog {
     call_id: String,
     own: String,
     pub(in crate::moves) far: String,
-    /// Where its requests go.
+    /// The destination of the phone's requests.
     pub(in crate::moves) node: NodeId,
-    /// Where its media goes.
+    /// The destination of the phone's media.
     pub(in crate::moves) media: Option<NodeId>,
     pub(in crate::moves) stage: Stage,
     cseq: u32,
     branch: u32,
     heard_cseq: u32,
     answers: BTreeMap<String, Message>,
-    /// The INVITE that it rings by.
+    /// The initial INVITE, if the phone is the callee.
     invite: Option<Message>,
     answers_ms: Option<u64>,
     asks_ms: Option<u64>,
@@ -76,7 +76,7 @@ pub(in crate::moves) struct Dialog {
     open: Option<Repeated>,
     unacknowledged: Option<Repeated>,
     again_ms: Option<u64>,
-    /// Of who calls, for the INVITE alone that asks for the dialog.
+    /// The caller's Authorization value, for the initial INVITE only.
     pub(super) proof: Option<String>,
 }
 
@@ -120,12 +120,12 @@ impl Dialog {
         dialog
     }
 
-    /// Of the far party.
+    /// The remote party's URI.
     pub(super) fn uri(&self) -> &str {
         self.far.split(['<', '>']).nth(1).unwrap_or("sip:acme.example")
     }
 
-    // ---- what it asks ----
+    // ---- sending requests ----
 
     fn ask(&mut self, method: &str, text: &Text, cseq: u32, description: Option<&str>) -> Option<Message> {
         self.branch += 1;
@@ -134,7 +134,7 @@ impl Dialog {
         text.request(&Asked { method, uri, call_id, own, far, cseq, branch, proof, description })
     }
 
-    /// A request of a transaction of its own.
+    /// Starts a client transaction.
     fn open(&mut self, now_ms: u64, method: &str, text: &Text, description: Option<&str>) -> Vec<Sent> {
         self.cseq += 1;
         let Some(message) = self.ask(method, text, self.cseq, description) else { return Vec::new() };
@@ -194,7 +194,7 @@ impl Dialog {
         sent
     }
 
-    /// INFO, hold or resume.
+    /// Sends an INFO, or a re-INVITE for hold or resume.
     fn chat(&mut self, now_ms: u64, text: &Text, random: &mut Random) -> Vec<Sent> {
         if self.open.is_some() || self.unacknowledged.is_some() || self.stage != Stage::Talking {
             return Vec::new();
@@ -207,7 +207,7 @@ impl Dialog {
         self.open(now_ms, "INVITE", text, Some(&description))
     }
 
-    /// Nobody answered: a goodbye is said again, a call is given up, anything else is left.
+    /// Handles a transaction timeout: sends a BYE again, abandons an initial INVITE, and ignores anything else.
     fn had_no_answer(&mut self, now_ms: u64, text: &Text) -> Vec<Sent> {
         self.open = None;
         match self.stage {
@@ -224,7 +224,7 @@ impl Dialog {
         if self.stage != Stage::Early {
             return Vec::new();
         }
-        // A request that had its time already has nothing left to cancel.
+        // An INVITE that has already timed out needs no CANCEL.
         self.stage = if self.open.is_some() { Stage::Cancelled } else { Stage::Over };
         let Some(open) = self.open.as_ref().filter(|_| self.heard) else { return Vec::new() };
         let branch = self.branch;
@@ -234,7 +234,7 @@ impl Dialog {
         cancel.map(|cancel| (self.node, cancel)).into_iter().collect()
     }
 
-    // ---- what it is answered ----
+    // ---- receiving responses ----
 
     pub(super) fn is_answered(
         &mut self,
@@ -312,7 +312,7 @@ impl Dialog {
         sent
     }
 
-    /// The ACK to a refusal belongs to its INVITE's transaction.
+    /// The ACK for a non-2xx response belongs to the INVITE transaction (RFC 3261 section 17.1.1.3).
     fn acknowledge_refusal(&self, asked: &Message, refusal: &Message) -> Option<Message> {
         let text = format!(
             "ACK {} SIP/2.0\r\nVia: {}\r\nFrom: {}\r\nTo: {}\r\nCall-ID: {}\r\nCSeq: {} ACK\r\nMax-Forwards: 70\r\n\
@@ -334,9 +334,9 @@ impl Dialog {
         self.leaves_ms = Some(now_ms + talk_ms);
     }
 
-    // ---- what it is asked ----
+    // ---- receiving requests ----
 
-    /// Its first INVITE.
+    /// Handles the initial INVITE.
     pub(super) fn rings(
         &mut self,
         now_ms: u64,
@@ -368,13 +368,13 @@ impl Dialog {
         self.say(&invite, response).into_iter().map(|response| (node, response)).collect()
     }
 
-    /// A refusal of the INVITE is repeated until its ACK comes.
+    /// Rejects the INVITE, and retransmits the response until the ACK arrives.
     fn refuse(&mut self, now_ms: u64, invite: &Message, response: Option<Message>) -> Vec<Message> {
         self.unacknowledged = response.clone().map(|response| Repeated::new(now_ms, response));
         self.say(invite, response)
     }
 
-    /// Remembers a final answer, for copies of its request.
+    /// Caches a final response for retransmissions of its request.
     fn say(&mut self, request: &Message, response: Option<Message>) -> Vec<Message> {
         if let Some(response) = &response {
             self.answers.insert(transaction(request), response.clone());
@@ -409,7 +409,7 @@ impl Dialog {
             return vec![answer.clone()];
         }
         if request.to().tag().is_none() {
-            // A copy of the INVITE that it rings by.
+            // A retransmission of the initial INVITE.
             return text.response(request, 180, None).into_iter().collect();
         }
         if cseq <= self.heard_cseq {
@@ -424,7 +424,7 @@ impl Dialog {
             }
             (Stage::Talking | Stage::Answered, Method::Invite) if self.open.is_some() => 491,
             (Stage::Talking | Stage::Answered, _) => 200,
-            // Of a 180 it knows the dialog before it has the 200.
+            // After a 180, the early dialog exists before the 200 arrives.
             (Stage::Early | Stage::Cancelled, Method::Invite) => 491,
             (Stage::Early | Stage::Cancelled, _) => 200,
             (Stage::Over, _) => 481,
@@ -467,7 +467,7 @@ impl Dialog {
     }
 }
 
-/// What tells a request from its copies.
+/// The key that matches a request with its retransmissions.
 fn transaction(request: &Message) -> String {
     format!("{} {}", request.method().as_str(), request.via_top().branch.unwrap_or_default())
 }

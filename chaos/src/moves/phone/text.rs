@@ -1,4 +1,4 @@
-//! What a phone says, as text.
+//! Builds a phone's SIP messages.
 
 use std::net::SocketAddr;
 
@@ -7,13 +7,13 @@ use tandem_sip::message::Message;
 use tandem_sip::status::reason_phrase;
 use tandem_state::NodeId;
 
-/// Who says it.
+/// The identity of the phone whose messages are built.
 pub(super) struct Text {
     pub(super) number: String,
     pub(super) address: SocketAddr,
 }
 
-/// A request in a dialog.
+/// The fields of a request.
 pub(super) struct Asked<'a> {
     pub(super) method: &'a str,
     pub(super) uri: &'a str,
@@ -62,7 +62,7 @@ impl Text {
         Message::parse(text.into()).ok()
     }
 
-    /// A description of its own; every now and then with the other side on hold.
+    /// The phone's SDP. With `hold`, the direction is `sendonly`.
     pub(super) fn description(&self, version: u32, hold: bool) -> String {
         let (ip, direction) = (self.address.ip(), if hold { "sendonly" } else { "sendrecv" });
         format!(
@@ -79,19 +79,19 @@ fn body(description: Option<&str>) -> String {
     }
 }
 
-/// The node behind an address of ours, 127.0.0.n.
+/// The node with the address 127.0.0.n in `text`.
 fn node_of(text: &str) -> Option<NodeId> {
     let (_, rest) = text.split_once("127.0.0.")?;
     let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
     digits.parse().ok().map(NodeId)
 }
 
-/// The node that a message names as Contact.
+/// The node in a message's Contact.
 pub(super) fn contact_node(message: &Message) -> Option<NodeId> {
     node_of(message.header(Header::Contact)?)
 }
 
-/// The node that a message's description sends media to.
+/// The node in a message's SDP connection address.
 pub(super) fn media_node(message: &Message) -> Option<NodeId> {
     node_of(message.body_text()?.split("c=IN").nth(1)?)
 }

@@ -1,4 +1,4 @@
-//! Archives are equal and chained: every replica has every record, and its chain leads to the head in the state.
+//! Every replica's archive has every record, and its hash chain ends at the head in the replicated state.
 
 use tandem_encoding::encode;
 use tandem_state::archive::{Stream, StreamHead};
@@ -16,7 +16,7 @@ pub(super) fn equal_and_chained(history: &History, replicas: &[&Replica]) -> Che
                 return Err(format!("{stream:?} differ"));
             }
             if replica.state.streams.get(&stream).copied().unwrap_or_default() != head {
-                return Err(format!("the chain of {stream:?} does not lead to its head"));
+                return Err(format!("the hash chain of {stream:?} does not end at its head"));
             }
         }
     }

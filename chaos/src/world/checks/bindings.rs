@@ -1,5 +1,5 @@
-//! Bindings never resurrect: each accepted `Bind` adds at most one, a removed one comes back by a new `Bind` alone,
-//! revisions only grow, and what is left is what the events say.
+//! Bindings never resurrect. Each accepted `Bind` adds at most one binding, only a new `Bind` restores a removed one,
+//! revisions never decrease, and the final table matches the events.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> Check
                 added += 1;
                 grows(&mut last, binding)?;
                 if live.insert(row(binding), binding.revision).is_some() {
-                    return Err(format!("{:?} is added at {} while it is there", row(binding), event.id));
+                    return Err(format!("{:?} is added at {} but already exists", row(binding), event.id));
                 }
             }
             EventKind::RegistrationChanged(binding) => {
@@ -32,7 +32,7 @@ pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> Check
             EventKind::RegistrationRemoved(binding, _) => {
                 let was = live.remove(&row(binding));
                 was.ok_or_else(|| {
-                    format!("{:?} is removed at {} and was not there", row(binding), event.id)
+                    format!("{:?} is removed at {} but did not exist", row(binding), event.id)
                 })?;
             }
             _ => {}
@@ -47,7 +47,7 @@ pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> Check
     }
     match replicas.first() {
         Some(replica) if !replica.state.registrations.bindings.keys().eq(live.keys()) => {
-            Err("the table and the events name other bindings".to_owned())
+            Err("the table and the events have different bindings".to_owned())
         }
         Some(_) | None => Ok(()),
     }

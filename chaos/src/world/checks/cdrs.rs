@@ -1,5 +1,5 @@
-//! One CDR per attempt: of every call that ended, of every call that was refused, and of nothing else; with times in
-//! their order and seconds that follow from them.
+//! Each attempt of an ended or refused call has one CDR, and there are no others. A CDR's timestamps are in order, and
+//! its durations match them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,21 +18,21 @@ pub(super) fn one_per_attempt(history: &History, replicas: &[&Replica]) -> Check
     for cdr in history.cdrs() {
         times_are_in_order(cdr)?;
         if !written.entry(cdr.call).or_default().insert(cdr.attempt) {
-            return Err(format!("{} is there twice", cdr.id));
+            return Err(format!("CDR {} is duplicated", cdr.id));
         }
     }
     for (call, attempts) in &expected {
         if written.get(call) != Some(attempts) {
-            return Err(format!("call {call} has {attempts:?} and CDRs {:?}", written.get(call)));
+            return Err(format!("call {call} has attempts {attempts:?} but CDRs {:?}", written.get(call)));
         }
     }
     match written.keys().find(|call| !expected.contains_key(*call)) {
-        Some(call) => Err(format!("call {call} has a CDR and did not end")),
+        Some(call) => Err(format!("call {call} has a CDR but did not end")),
         None => Ok(()),
     }
 }
 
-/// The attempts of every call by what its owner had accepted, counted apart from `apply`.
+/// The attempts of each call according to the accepted proposals, counted independently of `apply`.
 fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
     let mut calls: BTreeMap<CallId, BTreeSet<u32>> = BTreeMap::new();
     let mut accepted: Vec<_> = history.first_outcomes().into_values().filter(|(_, _, o)| o.is_ok()).collect();

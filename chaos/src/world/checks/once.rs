@@ -1,5 +1,5 @@
-//! An acknowledged proposal is applied exactly once: it is in the log, its node was told what its first try came to,
-//! and every later try came to the same or to nothing.
+//! An acknowledged proposal is applied exactly once. It is in the log, its node received the outcome of its first copy,
+//! and every later copy had the same outcome or no effect.
 
 use tandem_state::{Command, EventKind, Outcome, Refusal};
 
@@ -11,22 +11,22 @@ pub(super) fn applied_once(history: &History) -> Checked {
     for (request, told) in &history.acknowledged {
         let found = first.get(request).ok_or_else(|| format!("{request:?} is not in the log"))?;
         let (_, proposal, outcome) = found;
-        // Renewals are compare-and-set: one that comes twice is refused the second time.
+        // Renewals use compare-and-set, so a duplicate is refused.
         if *outcome != told && !proposal.command.is_of_leases() {
-            return Err(format!("{request:?} came to {outcome:?} and was told {told:?}"));
+            return Err(format!("{request:?} had the outcome {outcome:?} but was answered {told:?}"));
         }
     }
     for (position, proposal, outcome) in history.outcomes() {
-        let (at, _, before) = first.get(&request(proposal)).ok_or("a proposal has no first try")?;
+        let (at, _, before) = first.get(&request(proposal)).ok_or("a proposal has no first copy")?;
         if *at < position && !proposal.command.is_of_leases() && !repeats(before, outcome) {
             let request = request(proposal);
-            return Err(format!("{request:?} came to {before:?} at {at} and to {outcome:?} at {position}"));
+            return Err(format!("{request:?} gave {before:?} at {at} but {outcome:?} at {position}"));
         }
     }
     let made = |(_, proposal, outcome): &(u64, &_, &Outcome)| is_new_call(proposal) && outcome.is_ok();
     let made = first.values().filter(|first| made(first)).count();
     let told = history.events().filter(|event| matches!(event.kind, EventKind::CallCreated(_))).count();
-    if made == told { Ok(()) } else { Err(format!("{made} calls were made and {told} were told of")) }
+    if made == told { Ok(()) } else { Err(format!("{made} calls were created, with {told} events")) }
 }
 
 fn repeats(before: &Outcome, again: &Outcome) -> bool {

@@ -1,4 +1,4 @@
-//! What goes wrong: crashes, leader changes, clock jumps, slowness; and the peace afterwards.
+//! Injects crashes, leader changes, clock jumps and slow replicas, and ends them for the fault-free period.
 
 use tandem_state::{Command, Incarnation, NodeId};
 
@@ -43,10 +43,10 @@ impl<W: Workload> World<W> {
         self.after(50, 2_500, Happening::Restart(id));
     }
 
-    /// The leader loses its office, and with it what it had not committed.
+    /// Removes the leader. Its uncommitted proposals are lost.
     fn depose(&mut self) {
         let Some(lost) = self.office.depose() else { return };
-        self.trace.line(self.agenda.now_ms(), format_args!("the leader is gone, with {lost} proposals"));
+        self.trace.line(self.agenda.now_ms(), format_args!("leader deposed, {lost} proposals lost"));
         self.after(20, 700, Happening::Elect(self.office.term()));
     }
 
@@ -84,7 +84,7 @@ impl<W: Workload> World<W> {
         Ok(())
     }
 
-    /// A node that is behind gets the snapshot of one that is not, as if the log had been purged meanwhile.
+    /// Installs the snapshot of a more advanced node on a lagging one, as if the log had been compacted.
     fn install(&mut self, id: NodeId) {
         let ahead = self.nodes.values().filter(|node| node.up).max_by_key(|node| node.replica.state.position);
         let Some(ahead) = ahead else { return };
@@ -97,9 +97,9 @@ impl<W: Workload> World<W> {
         self.node(id).replica.install(snapshot, archive);
     }
 
-    /// All nodes run, clocks are right, nothing more goes wrong.
+    /// Restarts all nodes that are down, and resets clocks and slow replicas.
     pub(super) fn make_peace(&mut self) {
-        self.trace.line(self.agenda.now_ms(), format_args!("peace"));
+        self.trace.line(self.agenda.now_ms(), format_args!("faults stop"));
         let down: Vec<NodeId> = self.nodes.values().filter(|node| !node.up).map(|node| node.id).collect();
         for id in down {
             self.after(0, 10, Happening::Restart(id));

@@ -1,4 +1,4 @@
-//! What the leader does: it gathers, stamps, commits and answers; and how somebody becomes it.
+//! The model leader: elections, and batching, timestamping, committing and answering proposals.
 
 use tandem_state::{Batch, Command, NodeId, Outcome, Proposal};
 

@@ -6,16 +6,16 @@ use crate::world::client::Client;
 use crate::world::mutant::Mutant;
 use crate::world::replica::Replica;
 
-/// A node.
+/// A simulated node.
 #[derive(Debug)]
 pub(super) struct Node {
     pub(super) id: NodeId,
-    /// Of the process that runs or ran last.
+    /// The incarnation of the current or last process.
     pub(super) incarnation: Incarnation,
     pub(super) up: bool,
-    /// It has a lease in this incarnation.
+    /// The node has a lease in this incarnation.
     pub(super) announced: bool,
-    /// How far its wall clock is from the simulated one.
+    /// The offset of the node's wall clock from simulated time.
     pub(super) clock_offset_ms: i64,
     pub(super) slow_until_ms: u64,
     pub(super) client: Client,
@@ -36,7 +36,7 @@ impl Node {
         }
     }
 
-    /// Whether this very process still runs.
+    /// Whether the process with this incarnation is still running.
     pub(super) fn is_alive(&self, incarnation: Incarnation) -> bool {
         self.up && self.incarnation == incarnation
     }

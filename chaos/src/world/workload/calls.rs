@@ -1,4 +1,4 @@
-//! Calls that a node takes, rings, answers, holds and ends; it goes by what its replica says of them.
+//! Proposes the commands that create, ring, answer, hold and end calls, based on the node's replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use super::View;
 use super::phones::flow;
 use crate::world::Random;
 
-/// Calls for which a node has proposed the end: it does not touch them again.
+/// The calls for which each node has proposed `EndCall`. The node proposes nothing more for them.
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     ending: BTreeMap<NodeId, BTreeSet<CallId>>,
@@ -98,7 +98,7 @@ fn leg(call: CallId, view: View<'_>, random: &mut Random) -> LegRecord {
     }
 }
 
-/// What may happen next in a call, by its phase.
+/// A random next change for a call, by its phase.
 fn next(call: &Call, view: View<'_>, random: &mut Random) -> CallChange {
     match call.phase {
         CallPhase::Trying => {

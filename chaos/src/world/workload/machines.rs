@@ -1,8 +1,8 @@
-//! The real machines of calls and registrations, with phones around them: what they propose goes through the model log,
-//! and everything must come to an end: one CDR for each call, no row and no binding left.
+//! Runs the real call and registration machines with simulated phones, and sends their proposals through the model log.
+//! At the end, each call must have one CDR, and no call or binding may remain.
 //!
-//! Phones and the way to them are modelled: messages are late and overtake each other, a 2xx or its ACK is lost now and
-//! then (everything else is the transaction layer's to repeat). A node that dies takes its machines along.
+//! Messages are delayed and reordered, and a 2xx or its ACK is sometimes lost. Other losses are not modelled, because
+//! the transaction layer recovers from them. A node that dies loses its machines.
 
 mod exchange;
 mod phone;
@@ -22,31 +22,31 @@ use crate::world::random::Random;
 use exchange::Exchange;
 use registrations::Registrations;
 
-/// Extensions of the one tenant: 101 and up.
+/// The number of extensions, which start at 101.
 const EXTENSIONS: u64 = 5;
-/// Calls of one node at once.
+/// The most concurrent calls on one node.
 const CALLS_MAX: usize = 6;
 
-/// See the module.
+/// The workload of real machines.
 #[derive(Debug, Default)]
 pub struct Machines {
     nodes: BTreeMap<NodeId, Process>,
-    /// Calls whose machines came to their end, and whether their callers heard an answer.
+    /// The calls whose machines have finished, and whether each caller received a 200.
     ended: BTreeMap<CallId, bool>,
-    /// Rows of calls and bindings that each replica had last.
+    /// The last numbers of calls and bindings in each replica.
     left: BTreeMap<NodeId, (usize, usize)>,
-    /// CSeq of each phone's REGISTER; phones outlive nodes.
+    /// The CSeq of each phone's REGISTER. Phones survive node crashes.
     cseqs: BTreeMap<(u64, u64), u32>,
 }
 
-/// What a node's process keeps in memory.
+/// The in-memory state of a node's process.
 #[derive(Debug, Default)]
 struct Process {
     calls: BTreeMap<CallId, Exchange>,
     registrations: Registrations,
-    /// Calls that were moved here.
+    /// Calls that moved here and for which this node has proposed `EndCall`.
     given_up: BTreeSet<(CallId, CallEpoch)>,
-    /// What became of proposals since the node's last turn.
+    /// The outcomes received since the node's last turn.
     answers: Vec<(Command, Outcome)>,
 }
 
@@ -123,14 +123,14 @@ impl Workload for Machines {
             }
         }
         if let Some((node, left)) = self.left.iter().find(|(_, left)| **left != (0, 0)) {
-            return Err(format!("n{} has rows of calls and bindings left: {left:?}", node.0));
+            return Err(format!("n{} still has calls or bindings: {left:?}", node.0));
         }
         self.one_cdr_each(history)
     }
 }
 
 impl Machines {
-    /// Lets everything happen that is due at this node.
+    /// Runs everything that is due on this node.
     fn run(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
         let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         let process = self.nodes.entry(view.node).or_default();
@@ -178,7 +178,7 @@ impl Machines {
     }
 }
 
-/// Calls that came from a lost node end here: how one goes on is played by [`crate::moves`].
+/// Ends calls that came from a lost node. [`crate::moves`] simulates their takeover.
 fn give_up(process: &mut Process, view: View<'_>) -> Vec<Command> {
     let mine =
         view.state.calls.active.values().filter(|call| call.owner == view.node && call.epoch > CallEpoch(1));
@@ -188,7 +188,7 @@ fn give_up(process: &mut Process, view: View<'_>) -> Vec<Command> {
     given_up.map(end).collect()
 }
 
-/// An INVITE arrives: it is routed by the replica, and becomes a call or a refusal.
+/// Routes a new INVITE by the replica, and creates a call or proposes a refusal.
 fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Command> {
     let (from, to) = (random.between(1, EXTENSIONS), random.between(1, EXTENSIONS + 1));
     let id = CallId(random.id());
@@ -224,7 +224,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
     }
 }
 
-/// Which of a call's proposals a command is.
+/// The kind of call proposal that a command is.
 fn kind_of(command: &Command) -> call::Proposal {
     match command {
         Command::CreateCall { .. } => call::Proposal::Create,

@@ -1,5 +1,5 @@
-//! The ordinary workload: phones register, move and leave, calls are made, answered and ended, the operator changes
-//! the configuration meanwhile. It knows nothing but the commands.
+//! The default workload. Phones register, move and unregister, calls start and end, and the operator changes the
+//! configuration. It generates commands directly, without the real machines.
 
 use tandem_state::config::*;
 use tandem_state::*;
@@ -9,9 +9,9 @@ use super::phones::Phones;
 use super::{View, Workload};
 use crate::world::Random;
 
-/// The tenants, by name; their ids follow this order.
+/// The tenants' names, in the order of their ids.
 const TENANTS: [&str; 2] = ["acme", "globex"];
-/// Extensions of each tenant: 101 and up.
+/// The number of extensions per tenant, which start at 101.
 pub(super) const EXTENSIONS: u64 = 6;
 
 /// Phones, calls and an operator.

@@ -1,4 +1,4 @@
-//! Phones that register at any node, refresh, move and leave.
+//! Phones that register at any node, refresh, move and unregister.
 
 use std::collections::BTreeMap;
 
@@ -8,14 +8,14 @@ use super::View;
 use super::mixed::EXTENSIONS;
 use crate::world::Random;
 
-/// What the phones remember: the CSeq of their next REGISTER. They outlive every node.
+/// The last CSeq of each phone's REGISTER. Phones survive node crashes.
 #[derive(Debug, Default)]
 pub(super) struct Phones {
     last_cseq: BTreeMap<(TenantId, u64, u64), u32>,
 }
 
 impl Phones {
-    /// A phone's REGISTER arrives at a node, which proposes by what its replica knows.
+    /// The command for a random REGISTER, based on the node's replica.
     pub(super) fn turn(&mut self, view: View<'_>, random: &mut Random) -> Option<Command> {
         let tenant = TenantId(u32::try_from(random.between(1, 2)).ok()?);
         let (extension, phone) = (random.between(101, 100 + EXTENSIONS), random.between(1, 2));
@@ -30,7 +30,7 @@ impl Phones {
             return Some(Command::Unbind { node_epoch, tenant, number, key, revision, reason });
         }
         let cseq = self.last_cseq.entry((tenant, extension, phone)).or_default();
-        // Now and then the network brings an old REGISTER again.
+        // The network sometimes duplicates an old REGISTER.
         *cseq = if random.chance(50) { *cseq } else { *cseq + 1 };
         let binding = NewBinding {
             tenant,
@@ -49,7 +49,7 @@ impl Phones {
     }
 }
 
-/// A way to a phone by this node.
+/// A random flow from this node to a phone.
 pub(super) fn flow(node: NodeId, random: &mut Random) -> Flow {
     let tcp = random.chance(400);
     Flow {

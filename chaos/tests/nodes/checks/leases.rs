@@ -1,4 +1,4 @@
-//! While a node believes in its lease, to its very end, no other has applied the end of it.
+//! While a node considers its lease valid, no other node has applied the end of that lease.
 
 use super::Checked;
 use crate::world::World;
@@ -20,7 +20,7 @@ pub(crate) fn no_two_brains(world: &World) -> Checked {
             if beyond.is_some_and(|beyond| beyond > epoch) {
                 let (us, machine, other) = (world.network.now_us(), machine.id.0, other.id.0);
                 return Err(format!(
-                    "at {us} us n{machine} believes in epoch {epoch} for {left:?} more, and n{other} is past it"
+                    "at {us} us n{machine} holds lease epoch {epoch} for {left:?} more, but n{other} has ended it"
                 ));
             }
         }

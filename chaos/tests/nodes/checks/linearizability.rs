@@ -1,4 +1,4 @@
-//! What clients were told of numbers and of bindings has one order that explains it.
+//! The clients' operations on DIDs and bindings are linearizable.
 
 use std::fmt::Debug;
 
@@ -7,7 +7,7 @@ use tandem_chaos::oracle::{Binding, Model, Number, Operation, Verdict, check};
 use super::Checked;
 use crate::record::{Histories, Record};
 
-/// The number of operations, and of those that stayed open.
+/// Checks all histories. Returns the number of operations, and the number with an unknown outcome.
 pub(crate) fn histories(record: &Record) -> Result<(usize, usize), String> {
     let kept = record.kept();
     let numbers = each::<_, Number>(&kept.numbers)?;
@@ -25,7 +25,7 @@ where
         let history: Vec<_> = history.iter().flatten().cloned().collect();
         count += history.len();
         open += history.iter().filter(|operation| operation.answered.is_none()).count();
-        one::<M>(&history).map_err(|verdict| format!("{key:?} is {verdict}"))?;
+        one::<M>(&history).map_err(|verdict| format!("{key:?}: {verdict}"))?;
     }
     Ok((count, open))
 }
@@ -37,6 +37,6 @@ where
 {
     match check::<M>(history) {
         Verdict::Linearizable => Ok(()),
-        verdict => Err(format!("{verdict:?} linearizable: {history:#?}")),
+        verdict => Err(format!("{verdict:?}: {history:#?}")),
     }
 }

@@ -1,5 +1,5 @@
-//! What was acknowledged is there, and was done once: each acknowledged call was made once and, if its end was acknowledged
-//! too, has one CDR; no call was made twice or has two CDRs.
+//! Acknowledged commands are applied exactly once. Each acknowledged call was created once, and has one CDR if its end
+//! was acknowledged too. No call was created twice or has two CDRs.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ pub(crate) fn applied_once(record: &Record, archived: &Archived, state: &State) 
     }
     let kept = record.kept();
     if let Some((call, times)) = made.iter().find(|(_, times)| **times > 1) {
-        return Err(format!("{call:?} was made {times} times"));
+        return Err(format!("{call:?} was created {times} times"));
     }
     if let Some((call, times)) = written.iter().find(|(_, times)| **times > 1) {
         return Err(format!("{call:?} has {times} CDRs"));
@@ -35,5 +35,5 @@ pub(crate) fn applied_once(record: &Record, archived: &Archived, state: &State) 
     }
     let gone =
         made.keys().find(|call| !written.contains_key(*call) && !state.calls.active.contains_key(*call));
-    gone.map_or(Ok(()), |call| Err(format!("{call:?} is neither up nor has it a CDR")))
+    gone.map_or(Ok(()), |call| Err(format!("{call:?} is not active and has no CDR")))
 }

@@ -1,4 +1,4 @@
-//! When everything is mended the cluster works again, on all nodes, within a bound of simulated time.
+//! After all faults are undone, every node works again within a bound of simulated time.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use super::Checked;
 use crate::clients::put;
 use crate::world::World;
 
-/// From the last mending: a restart, an election, and what came before them waits for its deadline.
+/// Counted from the end of the faults. It covers a restart, an election, and the timeout of an earlier proposal.
 pub(crate) const BOUND: Duration = Duration::from_secs(15);
 
-/// Each node commits a command, holds its lease, and has applied what any has.
+/// Checks that each node commits a command, holds its lease and has caught up.
 pub(crate) fn recovers(world: &mut World, check: impl Fn(&World) -> Checked) -> Checked {
     let mut commits: Vec<Option<JoinHandle<()>>> = world.machines.iter().map(|_| None).collect();
     for _ in 0..BOUND.as_millis() {
@@ -34,7 +34,7 @@ pub(crate) fn recovers(world: &mut World, check: impl Fn(&World) -> Checked) -> 
             return Ok(());
         }
     }
-    Err(format!("after {BOUND:?} of peace not all nodes work: {}", world.describe()))
+    Err(format!("not all nodes work {BOUND:?} after the last fault: {}", world.describe()))
 }
 
 fn is_whole(world: &World) -> bool {

@@ -1,4 +1,4 @@
-//! At the end all nodes have the same state and the same archive, each the whole of it.
+//! At the end, all nodes have the same state and the same complete archive.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use tandem_state::{Cdr, Event, EventId};
 use super::Checked;
 use crate::world::World;
 
-/// What a node's archive holds.
+/// The contents of a node's archive.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Archived {
     pub(crate) events: Vec<Event>,
@@ -17,8 +17,8 @@ pub(crate) struct Archived {
 }
 
 pub(crate) fn same_state(world: &mut World) -> Checked {
-    let node = world.node(0).ok_or("n1 does not run")?;
-    // Each asks anew: right after an election a node may have kept no state at the position that was agreed on.
+    let node = world.node(0).ok_or("n1 is not running")?;
+    // Retry, because right after an election a node may have kept no state for the agreed position.
     for _ in 0..5 {
         let asked = node.clone();
         let report = world.on(0, async move { asked.hash().await });
@@ -33,27 +33,27 @@ pub(crate) fn same_state(world: &mut World) -> Checked {
     Err("the states could not be compared".into())
 }
 
-/// The archive, if all have the same.
+/// Returns the archive if it is the same on all nodes.
 pub(crate) fn same_archive(world: &mut World) -> Result<Archived, String> {
     let mut first: Option<Archived> = None;
     for at in 0..world.machines.len() {
-        let node = world.node(at).ok_or("a node does not run")?;
+        let node = world.node(at).ok_or("a node is not running")?;
         let read = async move {
-            // An index that was ahead of what a power cut left is being made anew.
+            // After a power failure, an index that is ahead of the surviving data is rebuilt.
             for _ in 0..100 {
                 let node = node.clone();
-                match tokio::task::spawn_blocking(move || archived(&node)).await.expect("no panic") {
+                match tokio::task::spawn_blocking(move || archived(&node)).await.expect("the read panicked") {
                     Err(ArchiveError::Rebuilding { .. }) => tokio::time::sleep(PAUSE).await,
                     read => return read.map_err(|error| error.to_string()),
                 }
             }
-            Err("the archive's index is never made".to_owned())
+            Err("the archive's index was not rebuilt in time".to_owned())
         };
         let archived = world.on(at, read)?;
         match &first {
             None => first = Some(archived),
             Some(first) if *first != archived => {
-                return Err(format!("n1 and n{} have other archives", at + 1));
+                return Err(format!("n1 and n{} have different archives", at + 1));
             }
             Some(_) => {}
         }

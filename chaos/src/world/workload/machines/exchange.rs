@@ -1,4 +1,4 @@
-//! One call with its phones and what is on the way between them.
+//! One call machine with its phones and the messages in flight between them.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use super::kind_of;
 use super::phone::{Next, Phone, delay};
 use crate::world::random::Random;
 
-/// Something on its way.
+/// A message in flight, or a phone's timer.
 #[derive(Debug, Clone)]
 enum Event {
     ToPhone(LegId, Message),
@@ -23,7 +23,7 @@ enum Event {
     Wake(LegId),
 }
 
-/// A call and its surroundings.
+/// A call machine and its simulated environment.
 #[derive(Debug)]
 pub(super) struct Exchange {
     machine: Call,
@@ -32,7 +32,7 @@ pub(super) struct Exchange {
     on_the_way: BTreeMap<(u64, u64), Event>,
     sent: u64,
     flow: Flow,
-    /// A 200 to the caller's INVITE went out.
+    /// The call machine has sent a 200 for the caller's INVITE.
     answered_by_switch: bool,
     pub(super) proposals: Vec<Command>,
 }
@@ -99,7 +99,7 @@ impl Exchange {
         Some(exchange)
     }
 
-    /// Some callers give up, and now and then an administrator or silence ends a call.
+    /// Sometimes schedules an early end: a CANCEL, an administrator's hangup or a media timeout.
     fn draw_fate(&mut self, now: Now, random: &mut Random) {
         let at = now.steady_ms + random.between(50, 1_500);
         let input = match random.between(0, 19) {
@@ -115,7 +115,7 @@ impl Exchange {
         self.machine.is_finished() && self.proposals.is_empty()
     }
 
-    /// The caller was told 200.
+    /// Whether the call machine sent a 200 to the caller.
     pub(super) fn caller_was_answered(&self) -> bool {
         self.answered_by_switch
     }
@@ -125,7 +125,7 @@ impl Exchange {
         self.on_the_way.insert((at, self.sent), event);
     }
 
-    /// The log answered; of an end the node sometimes does not hear, and asks again.
+    /// Delivers a proposal's outcome. The outcome of `EndCall` is sometimes lost, which makes the machine retry.
     pub(super) fn answered(&mut self, now: Now, command: &Command, outcome: Outcome, random: &mut Random) {
         let unheard = matches!(command, Command::EndCall { .. }) && random.chance(200);
         let outcome = (!unheard).then_some(outcome);
@@ -133,7 +133,7 @@ impl Exchange {
         self.carry_out(now, random);
     }
 
-    /// Lets everything happen that is due.
+    /// Delivers all events that are due.
     pub(super) fn run(&mut self, now: Now, random: &mut Random) {
         while let Some(entry) = self.on_the_way.first_entry() {
             let at = entry.key().0;
@@ -212,7 +212,7 @@ impl Exchange {
                         self.put(at, to_call(Input::MediaFigures(Quality::default())));
                     }
                 }
-                // No call comes from another node here, and none is in a callflow.
+                // This workload has no takeovers and no call flows.
                 Output::Do(_)
                 | Output::Adopt { .. }
                 | Output::Abandon

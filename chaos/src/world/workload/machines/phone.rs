@@ -1,4 +1,4 @@
-//! A phone of one call: what it does is drawn when it is asked.
+//! A simulated phone for one call. It reacts to each request at random.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -8,7 +8,7 @@ use tandem_state::LegId;
 
 use crate::world::random::Random;
 
-/// One end of a call.
+/// One party of a call.
 #[derive(Debug, Clone)]
 pub(super) struct Phone {
     pub(super) leg: LegId,
@@ -17,33 +17,33 @@ pub(super) struct Phone {
     cseq: u32,
     invite_cseq: u32,
     requests: u32,
-    /// The switch's INVITE.
+    /// The initial INVITE from Tandem, if the phone is the callee.
     invite: Option<Message>,
-    /// To, of the caller's dialog, with the tag of the switch.
+    /// The To header of the caller's dialog, with Tandem's tag.
     far: String,
     state: State,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// Before any answer.
+    /// The INVITE has no final response yet.
     Early,
-    /// It said 200 and waits for the ACK.
+    /// The phone has sent 200 and waits for the ACK.
     Answered,
-    /// In a dialog.
+    /// The dialog is confirmed.
     Talking,
     Over,
 }
 
-/// What a phone does next, and in how many milliseconds.
+/// A phone's next action, and its delay in milliseconds.
 #[derive(Debug, Clone)]
 pub(super) enum Next {
     Respond(u64, Message),
     Ask(u64, Message),
     Acknowledge(u64, Message),
-    /// It thinks again then.
+    /// The phone's timer fires.
     Wake(u64),
-    /// It never answers the INVITE.
+    /// The phone never responds to the INVITE.
     Silent(u64),
 }
 
@@ -74,7 +74,7 @@ impl Phone {
         self.request("INVITE", true)
     }
 
-    /// The switch sent something.
+    /// Handles a message from Tandem.
     pub(super) fn hears(&mut self, message: &Message, random: &mut Random) -> Vec<Next> {
         match (message.status(), message.method()) {
             (Some(status), Method::Invite) => self.invite_answered(status, message, random),
@@ -115,7 +115,7 @@ impl Phone {
         next
     }
 
-    /// The number of the INVITE that it was rung by.
+    /// The CSeq of the INVITE that rang this phone.
     pub(super) fn rung_cseq(&self) -> u32 {
         self.invite.as_ref().map_or(0, |invite| invite.cseq().number)
     }
@@ -133,7 +133,7 @@ impl Phone {
         self.final_response(487, random).into_iter().collect()
     }
 
-    /// Its time has come: it answers (again, while no ACK comes), holds or hangs up.
+    /// Handles the timer: answers, retransmits the 200 until the ACK arrives, or sends a re-INVITE, INFO or BYE.
     pub(super) fn wakes(&mut self, random: &mut Random) -> Vec<Next> {
         match self.state {
             State::Early if !self.is_caller => {
@@ -172,7 +172,7 @@ impl Phone {
         vec![Next::Wake(random.between(100, 1_500))]
     }
 
-    /// A re-INVITE of the switch.
+    /// Handles a re-INVITE from Tandem.
     fn offered(&mut self, message: &Message, random: &mut Random) -> Vec<Next> {
         let status = match random.between(0, 9) {
             _ if self.state == State::Over => 481,
@@ -186,7 +186,7 @@ impl Phone {
             .collect()
     }
 
-    /// The caller hears of its INVITE, or either of its re-INVITE.
+    /// Handles a response to the phone's INVITE or re-INVITE.
     fn invite_answered(&mut self, status: u16, message: &Message, random: &mut Random) -> Vec<Next> {
         let first = self.is_caller && message.cseq().number == 1;
         match status {
@@ -263,7 +263,7 @@ pub(super) fn delay(random: &mut Random) -> u64 {
     random.between(1, 60)
 }
 
-/// Every second offer is a hold.
+/// A message body with or without SDP. Every second SDP puts the call on hold.
 fn body(description: bool, nth: u32) -> String {
     if !description {
         return "Content-Length: 0\r\n\r\n".to_owned();

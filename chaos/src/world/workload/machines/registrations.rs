@@ -1,4 +1,4 @@
-//! Phones that register at a node, and the machines of the bindings that it holds.
+//! Sends REGISTER requests to a node, and runs the registration machines of its bindings.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,11 +15,11 @@ use super::exchange::flow;
 use crate::world::random::Random;
 use crate::world::workload::View;
 
-/// The machines of one node's bindings.
+/// The registration machines of one node.
 #[derive(Debug, Default)]
 pub(super) struct Registrations {
     machines: BTreeMap<BindingId, Registration>,
-    /// What was granted in binds that have no outcome yet.
+    /// The expiry granted to each `Bind` that is in flight.
     granted: BTreeMap<(BindingId, u32), u32>,
     follows: bool,
 }
@@ -29,7 +29,7 @@ impl Registrations {
         self.machines.is_empty()
     }
 
-    /// A phone's REGISTER arrives: the registrar decides by what the node's replica knows.
+    /// Passes a random REGISTER to the registrar, which decides by the node's replica.
     pub(super) fn register(
         &mut self,
         view: View<'_>,
@@ -67,7 +67,7 @@ impl Registrations {
         }
     }
 
-    /// The log answered.
+    /// Delivers a proposal's outcome.
     pub(super) fn answered(&mut self, view: View<'_>, now: Now, command: &Command, outcome: &Outcome) {
         match command {
             Command::Bind { binding, .. } => self.bound(view, now, binding, outcome),
@@ -92,7 +92,7 @@ impl Registrations {
         machine.handle_input(now, Input::Bound { revision, expires_s, coarse_ms, reach });
     }
 
-    /// What a node does when it begins to follow the log: the bindings of its flows are taken up.
+    /// On the first call after a start, adopts the bindings whose flows are on this node.
     pub(super) fn adopt(&mut self, view: View<'_>, now: Now) {
         if std::mem::replace(&mut self.follows, true) {
             return;
@@ -102,7 +102,7 @@ impl Registrations {
         }
     }
 
-    /// And what it does with each event.
+    /// Handles an applied event.
     pub(super) fn told(&mut self, view: View<'_>, now: Now, event: &EventKind) {
         match event {
             EventKind::RegistrationAdded(binding) | EventKind::RegistrationChanged(binding) => {
@@ -119,7 +119,7 @@ impl Registrations {
         }
     }
 
-    /// A binding of the log has a machine at the node that holds its flow, and nowhere else.
+    /// Keeps a machine for a binding only on the node that holds its flow.
     fn holds(&mut self, view: View<'_>, now: Now, binding: &Binding) {
         let id = id_of(&binding.spec);
         if binding.spec.flow.node != view.node {
@@ -138,7 +138,7 @@ impl Registrations {
         }
     }
 
-    /// Runs timers; what the machines propose.
+    /// Runs the timers, and returns the machines' proposals.
     pub(super) fn run(&mut self, now: Now) -> Vec<Command> {
         let mut commands = Vec::new();
         for machine in self.machines.values_mut() {
@@ -148,7 +148,7 @@ impl Registrations {
             while let Some(output) = machine.poll_output() {
                 match output {
                     Output::Propose(command) => commands.push(*command),
-                    // Phones of this world answer no OPTIONS.
+                    // The simulated phones do not answer OPTIONS pings.
                     Output::Ask | Output::Unanswered => {}
                 }
             }
