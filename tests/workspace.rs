@@ -1,12 +1,13 @@
-//! The edges between the crates are those of the design: decisions know no I/O, and one crate alone names each of
-//! openraft, sled and ractor. A new edge needs a decision record in `docs/internals/decisions/` and then a line here.
-#![allow(clippy::indexing_slicing, reason = "a test that finds something else than it expects must fail")]
+//! Checks that dependencies between crates follow the design: the pure crates do no I/O, and openraft, sled and ractor
+//! are each confined to the crates that own them. A new dependency edge needs a decision record in
+//! `docs/internals/decisions/`, and then an entry here.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;
 
-/// Which crates of ours each crate may depend on.
+/// The workspace crates that each crate may depend on.
 const EDGES: [(&str, &[&str]); 17] = [
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
@@ -47,11 +48,11 @@ const EDGES: [(&str, &[&str]); 17] = [
             "tandem-cluster",
         ],
     ),
-    // The back office knows no SIP.
+    // Background jobs do not depend on SIP.
     ("tandem-jobs", &["tandem-billing", "tandem-cluster", "tandem-state", "tandem-transport"]),
-    // Phones that are browsers encrypt as such.
+    // The WebRTC test phones use the media crate's encryption.
     ("tandem-phones", &["tandem-media"]),
-    // It sees the switch from outside, as phones and operators do.
+    // The process-level chaos tests treat Tandem as a black box, as phones and operators do.
     ("tandem-chaos-process", &["tandem-phones"]),
     (
         "tandem-chaos",
@@ -70,14 +71,14 @@ const EDGES: [(&str, &[&str]); 17] = [
     ),
 ];
 
-/// Who alone may name these crates.
+/// The only crates that may depend on each of these libraries.
 const OWNERS: [(&str, &[&str]); 3] = [
     ("openraft", &["tandem-cluster"]),
     ("sled", &["tandem-cluster"]),
     ("ractor", &["tandem-actors", "tandem"]),
 ];
 
-/// What does I/O, tells time, draws randomness or locks has no place in these crates.
+/// These crates must not depend on anything that does I/O, reads a clock, generates random numbers or locks.
 const PURE: [&str; 8] = [
     "tandem-callflow",
     "tandem-fair-slots",
@@ -100,7 +101,7 @@ const IMPURE: [&str; 9] = [
     "tracing-subscriber",
 ];
 
-/// Name and normal dependencies (not those of tests and builds) of every crate of the workspace.
+/// The name and normal dependencies (not dev or build dependencies) of every workspace crate.
 fn crates() -> Vec<(String, BTreeSet<String>)> {
     let output = Command::new(env!("CARGO"))
         .args(["metadata", "--format-version", "1", "--no-deps", "--offline"])
@@ -128,7 +129,7 @@ fn crates_depend_on_each_other_as_the_design_says() {
             continue;
         }
         let allowed = EDGES.iter().find(|(crate_name, _)| *crate_name == name).map(|(_, allowed)| *allowed);
-        let allowed = allowed.unwrap_or_else(|| panic!("{name} has no line in the table of edges"));
+        let allowed = allowed.unwrap_or_else(|| panic!("{name} is missing from EDGES"));
         let wrong: Vec<&String> = dependencies
             .iter()
             .filter(|one| one.starts_with("tandem") && !allowed.contains(&one.as_str()))
@@ -143,7 +144,7 @@ fn one_crate_alone_names_openraft_sled_and_ractor() {
         for (dependency, owners) in OWNERS {
             assert!(
                 !dependencies.contains(dependency) || owners.contains(&name.as_str()),
-                "{name} names {dependency}"
+                "{name} must not depend on {dependency}"
             );
         }
     }
@@ -155,7 +156,7 @@ fn pure_crates_name_nothing_that_does_io_or_tells_time() {
         if PURE.contains(&name.as_str()) {
             let wrong: Vec<&String> =
                 dependencies.iter().filter(|one| IMPURE.contains(&one.as_str())).collect();
-            assert!(wrong.is_empty(), "{name} is pure and must not name {wrong:?}");
+            assert!(wrong.is_empty(), "{name} is pure and must not depend on {wrong:?}");
         }
     }
 }

@@ -48,7 +48,7 @@ fn talking(demo: &Demo, at: u8, other: u8) -> (Phone, Phone, Call) {
     (caller, callee, inc)
 }
 
-/// Waits until another node has taken over the call of the node `left`.
+/// Waits until another node has taken over the call of the node `old_owner`.
 fn goes_on_elsewhere(demo: &Demo, asked: u8, left: &str) {
     eventually(SOON, "another node takes over the call", || {
         let calls = demo.items(asked, "/v1/calls");

@@ -102,7 +102,7 @@ impl Baresip {
         Baresip::run(at, form, &line, "", hertz)
     }
 
-    /// Starts baresip with `line` as its `accounts` file, and `more` appended to its `config`.
+    /// Starts baresip with `account_line` as its `accounts` file, and `extra_config` appended to its `config`.
     fn run(at: SocketAddr, form: (u32, u16), line: &str, more: &str, hertz: f64) -> Baresip {
         let dir = scratch(&format!("baresip-{}", at.to_string().replace(['.', ':', '[', ']'], "-")));
         tone::write_as(&dir.join("tone.wav"), hertz, 60, form);

@@ -4,15 +4,15 @@ use std::process::Command;
 
 const INSIDE: &str = "TANDEM_TEST_NAMESPACE";
 
-/// Runs the calling test again in a new network namespace, where `test` is called. If the system allows no namespaces,
-/// the test is skipped and says so; `tests/run` lists it.
-#[allow(clippy::print_stdout, reason = "a skipped test says so")]
+/// Runs the calling test again in a new network namespace, and calls `test` there. If the system allows no namespaces,
+/// the test prints a `skipped:` line, which `tests/run` lists.
+#[allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 pub fn isolated(test: impl FnOnce()) {
     if std::env::var_os(INSIDE).is_some() {
         ip("link set lo up");
         return test();
     }
-    let name = std::thread::current().name().expect("a test's thread has its name").to_owned();
+    let name = std::thread::current().name().expect("the test thread's name").to_owned();
     let unshare = || {
         let mut command = Command::new("unshare");
         command.arg("--net").args((!super::is_root()).then_some("--map-root-user"));
@@ -21,7 +21,7 @@ pub fn isolated(test: impl FnOnce()) {
     if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
         return println!("skipped: {name}: it needs root or unprivileged user namespaces");
     }
-    let this = std::env::current_exe().expect("this program");
+    let this = std::env::current_exe().expect("the test binary");
     let run = unshare()
         .arg(this)
         .args([&name, "--exact", "--nocapture"])

@@ -77,7 +77,7 @@ impl Phone {
         Phone::with(account, local, Line::Tcp(stream, Vec::new()))
     }
 
-    /// A phone that connects to this node by WebSocket, as a browser does. `secured` wraps the underlying stream.
+    /// A phone that connects to this node by WebSocket, as a browser does. `wrap_stream` wraps the TCP stream.
     pub fn over_websocket(
         demo: &Demo,
         account: &Account,

@@ -1,4 +1,4 @@
-//! Kamailio: as an edge proxy between phones and a node, and as a client that registers.
+//! Kamailio, as an edge proxy between phones and a node, and as a registering client.
 
 use std::net::SocketAddrV4;
 use std::path::Path;
@@ -6,14 +6,15 @@ use std::process::Stdio;
 
 use super::demo::{Demo, Guarded};
 
-/// Stays in the route set of every dialog, and in the Path of every binding, until it is dropped.
+/// An edge proxy that adds Record-Route to every dialog and Path to every registration. It stops when dropped.
 pub struct Proxy {
     pub address: SocketAddrV4,
     _process: Guarded,
 }
 
 impl Proxy {
-    /// A proxy that sends what comes from phones to this node. It is ready a moment later; phones repeat what they ask.
+    /// Starts a proxy that forwards phones' requests to this node. It does not wait for Kamailio to listen, because
+    /// phones retransmit.
     pub fn start(demo: &Demo, node: u8) -> Proxy {
         let address = SocketAddrV4::new(demo.host(), 5060);
         let dir = demo.dir.join("proxy");
@@ -25,7 +26,7 @@ impl Proxy {
     }
 }
 
-/// Kamailio with this configuration, and a directory for what it writes.
+/// Starts Kamailio with this configuration. Its runtime files go to `dir`.
 pub fn kamailio(dir: &Path, words: &str) -> Guarded {
     let config = dir.join("kamailio.cfg");
     std::fs::write(&config, words).expect("Kamailio's configuration");

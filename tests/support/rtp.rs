@@ -1,25 +1,25 @@
-//! Sound as a test hears it: packets every 20 ms from both ends of some calls, with what came through of them and how even.
+//! RTP endpoints for tests. Both ends of a call send a packet every 20 ms, and measure packet loss and the longest gap.
 
 use std::net::{SocketAddrV4, UdpSocket};
 use std::time::{Duration, Instant};
 
-/// Time between packets.
+/// The packet interval.
 const PACE: Duration = Duration::from_millis(20);
-/// What is under way when the last packet was sent is waited for.
+/// How long to wait for packets in flight after the last one is sent.
 const GRACE: Duration = Duration::from_millis(300);
 
-/// One end of a call: its socket, and where the switch takes its sound.
+/// One end of a call: its socket, and the node's RTP address that it sends to.
 pub struct End {
     socket: UdpSocket,
     node: SocketAddrV4,
 }
 
-/// What one end heard of the other in one run.
+/// Receive statistics of one endpoint for one run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Heard {
-    /// Packets that never came.
+    /// Packets that never arrived.
     pub lost: usize,
-    /// The longest time between two packets, less what the sender itself was late.
+    /// The longest gap between two packets, minus the sender's own delay.
     pub longest: Duration,
 }
 
@@ -30,13 +30,13 @@ impl End {
         End { socket, node }
     }
 
-    /// Speaks for so long.
+    /// Sends RTP for this long.
     pub fn speak(&self, time: Duration) {
         let count = time.as_millis() / PACE.as_millis();
         self.send(Instant::now(), 0, u32::try_from(count).expect("a short test"));
     }
 
-    /// The longest time without a packet, from the first one that it hears on.
+    /// The longest gap between two packets that arrive within this time.
     pub fn longest_silence(&self, within: Duration) -> Duration {
         let (until, mut last, mut longest) = (Instant::now() + within, None, Duration::ZERO);
         let mut buffer = [0; 2048];
@@ -49,7 +49,7 @@ impl End {
         longest
     }
 
-    /// The SSRC and sequence number of each packet that has come, and that comes within this time.
+    /// The SSRC and sequence number of each packet that is already queued or arrives within this time.
     pub fn streams(&self, within: Duration) -> Vec<(u32, u16)> {
         let (until, mut heard, mut header) = (Instant::now() + within, Vec::new(), [0; 12]);
         while Instant::now() < until {
@@ -90,7 +90,8 @@ impl End {
     }
 }
 
-/// Both ends of each call talk for `time`; what the worse end of each call heard. Runs are numbered one after the other.
+/// Sends RTP from both ends of each call for `time`, and returns each call's worse statistics. Number the runs
+/// consecutively, so that RTP sequence numbers continue.
 pub fn talk(calls: &[[End; 2]], run: u32, time: Duration) -> Vec<Heard> {
     let began = Instant::now() + PACE;
     let count = u32::try_from(time.as_millis() / PACE.as_millis()).expect("a short test");
@@ -110,7 +111,8 @@ fn worse([a, b]: [Heard; 2]) -> Heard {
     Heard { lost: a.lost.max(b.lost), longest: a.longest.max(b.longest) }
 }
 
-/// G.711 of one stream over all runs (another start would be another sender to the switch), whose first 16 octets say which packet it is, and when it was sent in microseconds of the run.
+/// Builds a G.711 packet. SSRC, sequence numbers and timestamps continue across runs, or Tandem would see a new source.
+/// The first 16 payload bytes hold the run, the packet's index, and its send time in microseconds since the run began.
 fn packet(run: u32, number: u32, index: u32, sent: u64) -> Vec<u8> {
     let sequence = u16::try_from(number).expect("a short test").to_be_bytes();
     let mut packet =

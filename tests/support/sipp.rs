@@ -1,4 +1,4 @@
-//! SIPp as the phone: one process per scenario of `tests/sipp`, one call each.
+//! SIPp as a phone: one process for each scenario in `tests/sipp`, with one call by default.
 
 use super::demo::Account;
 use super::scratch;
@@ -7,18 +7,18 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// What a scenario is run with.
+/// The parameters of a scenario run.
 pub struct Scenario<'a> {
     /// The file's name without `.xml`.
     pub name: &'a str,
     /// SIPp's own address.
     pub local: SocketAddrV4,
-    /// Where it sends.
+    /// The address that SIPp sends to.
     pub remote: SocketAddrV4,
     pub tcp: bool,
-    /// The fields of its one call, in the order that the scenario's head says.
+    /// The call's injection fields (`-inf`), in the order that the scenario's header comment lists them.
     pub fields: &'a [&'a str],
-    /// What stands for `@STATUS@` in the file.
+    /// Replaces `@STATUS@` in the file.
     pub status: &'a str,
 }
 
@@ -28,7 +28,7 @@ pub struct Sipp {
     dir: PathBuf,
 }
 
-/// The field from which SIPp makes its answer to a challenge.
+/// The injection field with which SIPp answers a digest challenge.
 pub fn authentication(account: &Account) -> String {
     format!("[authentication username={} password={}]", account.number, account.password)
 }
@@ -39,7 +39,7 @@ impl Sipp {
         Sipp::start_for(scenario, 1)
     }
 
-    /// The same for so many calls at once.
+    /// Like `start`, with this many concurrent calls.
     pub fn start_for(scenario: &Scenario<'_>, calls: u32) -> Sipp {
         let dir = scratch(&format!(
             "sipp-{}-{}",
@@ -74,21 +74,21 @@ impl Sipp {
         Sipp { child, name: scenario.name.to_owned(), dir }
     }
 
-    /// Runs a scenario to its end, which must be a good one.
+    /// Runs a scenario, which must succeed.
     #[track_caller]
     pub fn run(scenario: &Scenario<'_>) {
         Sipp::start(scenario).finish();
     }
 
-    /// Waits for the end of the scenario, which must be a good one.
+    /// Waits for the scenario to finish, and panics if it fails.
     #[track_caller]
     pub fn finish(mut self) {
         let deadline = Instant::now() + Duration::from_secs(60);
         let status = loop {
-            match self.child.try_wait().expect("sipp's end") {
+            match self.child.try_wait().expect("SIPp's exit status") {
                 Some(status) => break status,
                 None if Instant::now() > deadline => {
-                    panic!("SIPp scenario {} never ended\n{}", self.name, self.trace())
+                    panic!("SIPp scenario {} timed out\n{}", self.name, self.trace())
                 }
                 None => std::thread::sleep(Duration::from_millis(20)),
             }
@@ -96,7 +96,7 @@ impl Sipp {
         assert!(status.success(), "SIPp scenario {} failed ({status})\n{}", self.name, self.trace());
     }
 
-    /// SIPp's errors and messages, for the reader of a failure.
+    /// SIPp's error and message logs, for failure messages.
     pub fn trace(&self) -> String {
         let mut text = String::new();
         for entry in std::fs::read_dir(&self.dir).into_iter().flatten().flatten() {

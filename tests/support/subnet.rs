@@ -1,17 +1,17 @@
-//! Loopback subnets, so that tests run side by side without sharing an address.
+//! Allocates loopback subnets, so that tests run in parallel without sharing an address.
 
 use std::fs::File;
 use std::io::{Read, Seek, Write};
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::ops::RangeInclusive;
 
-/// The third octets in use. Lower ones are left to demos and fault scripts.
+/// The third octets that tests use. Lower ones are left to demos and fault scripts.
 const SUBNETS: RangeInclusive<u8> = 72..=254;
-/// A process claims a subnet by binding this port at its last address.
+/// A process claims a subnet by binding this host number and port in it.
 const CLAIM: (u8, u16) = (254, 7399);
 
-/// Claims 127.0.N.0/24 until this process ends, and returns N. Subnets are given out in turn, so the nodes of an earlier
-/// test have long stopped, and its directory is still there after a failure.
+/// Claims 127.0.N.0/24 until this process exits, and returns N. Subnets are allocated round robin, so an earlier test's
+/// nodes have long stopped before one is reused, and a failed test's directory remains for inspection.
 pub fn subnet() -> u8 {
     let path = super::scratch_root().join("last-subnet");
     let mut file =

@@ -1,4 +1,4 @@
-//! Two phones that talk.
+//! Connected and ringing calls between two test phones.
 
 use super::demo::Demo;
 use super::phone::{Call, Message, Phone};
@@ -9,18 +9,18 @@ pub struct Talk {
     pub out: Call,
     pub callee: Phone,
     pub inc: Call,
-    /// The caller's 200.
+    /// The 200 that the caller received.
     pub answer: Message,
 }
 
 impl Talk {
-    /// A caller and a registered phone at these nodes, talking.
+    /// Registers a caller and a callee at these nodes, and connects a call.
     pub fn begin(demo: &Demo, nodes: (u8, u8)) -> Talk {
         let (caller, callee) = two_phones(demo, nodes);
         Talk::between(caller, callee)
     }
 
-    /// The same of these two.
+    /// Connects a call between these two phones.
     pub fn between(mut caller: Phone, mut callee: Phone) -> Talk {
         let mut out = caller.call(&callee.account.number);
         let mut inc = callee.incoming();
@@ -36,13 +36,13 @@ impl Talk {
         self.callee.ended(&self.inc);
     }
 
-    /// The caller offers this direction anew, and the callee takes it.
+    /// The caller sends a re-INVITE with this SDP direction, and the callee accepts it.
     pub fn renegotiate(&mut self, direction: &str) {
         renegotiated(&mut self.caller, &mut self.out, &mut self.callee, &self.inc, direction);
     }
 }
 
-/// Two phones that are registered at these nodes; the first one's knows the second.
+/// Registers two phones at these nodes, and waits until the first phone's node has the second's binding.
 pub fn two_phones(demo: &Demo, nodes: (u8, u8)) -> (Phone, Phone) {
     let (a, b) = (demo.account(), demo.account());
     let phones = (Phone::registered(demo, &a, nodes.0), Phone::registered(demo, &b, nodes.1));
@@ -50,7 +50,7 @@ pub fn two_phones(demo: &Demo, nodes: (u8, u8)) -> (Phone, Phone) {
     phones
 }
 
-/// A caller, and a phone that rings for it.
+/// A call that rings and is not answered yet.
 pub struct Ringing {
     pub caller: Phone,
     pub out: Call,
@@ -59,7 +59,7 @@ pub struct Ringing {
 }
 
 impl Ringing {
-    /// A phone that registers at this node rings for the caller, as all nodes know.
+    /// Registers a callee at this node and calls it. Returns once it rings and the call is replicated.
     pub fn begin(demo: &Demo, mut caller: Phone, node: u8) -> Ringing {
         let b = demo.account();
         let mut callee = Phone::registered(demo, &b, node);
@@ -68,13 +68,13 @@ impl Ringing {
         let mut out = caller.call(&b.number);
         let inc = callee.rings();
         caller.response(&mut out, 180);
-        super::eventually(super::SOON, "the log has the call", || {
+        super::eventually(super::SOON, "the call is replicated to n2", || {
             (demo.items(2, "/v1/calls").len() > known).then_some(())
         });
         Ringing { caller, out, callee, inc }
     }
 
-    /// Another node rings the phone anew.
+    /// Expects the takeover of the ringing call: a CANCEL, then a new INVITE with another Call-ID.
     #[track_caller]
     pub fn again(&mut self) {
         self.callee.cancelled(&self.inc);
@@ -84,7 +84,8 @@ impl Ringing {
     }
 }
 
-/// The caller sends a re-INVITE; the callee takes it and answers; the caller gets its 200.
+/// The caller sends a re-INVITE and the callee accepts it. Returns the re-INVITE that the callee received, and the 200
+/// that the caller received.
 pub fn renegotiated(
     caller: &mut Phone,
     out: &mut Call,
@@ -103,6 +104,6 @@ pub fn renegotiated(
             again.invite
         });
         let ok = caller.renegotiate(out, direction);
-        (taken.join().expect("the callee sees the re-INVITE"), ok)
+        (taken.join().expect("the callee receives the re-INVITE"), ok)
     })
 }

@@ -1,5 +1,5 @@
-//! Time limits. `make test` runs many clusters on shared cores, where a process can be held up for a second, so it only
-//! catches what is far off. `make chaos` runs the same tests one at a time and holds them to the exact limits.
+//! Time limits. `make test` runs many clusters on shared cores, where a process can stall for a second, so it adds
+//! slack and catches only gross violations. `make chaos` runs the same tests one at a time, with the exact limits.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub fn limit(exact: Duration) -> Duration {
     if is_exact() { exact } else { exact + SLACK }
 }
 
-/// The same for a limit in whole seconds, such as that of a billed duration.
+/// Like [`limit`], for a limit in whole seconds, such as that of a billed duration.
 pub fn seconds(exact: u64) -> u64 {
     limit(Duration::from_secs(exact)).as_secs()
 }

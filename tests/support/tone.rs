@@ -1,4 +1,4 @@
-//! Tones in WAV files: written for baresip to play, found again in what it recorded (Goertzel's filter).
+//! Test tones in WAV files: writes them for phones to play, and detects them in recordings with the Goertzel algorithm.
 
 use std::f64::consts::TAU;
 use std::path::Path;
@@ -8,7 +8,7 @@ pub fn write(path: &Path, hertz: f64, seconds: usize) {
     write_as(path, hertz, seconds, (8000, 1));
 }
 
-/// The same at another rate, with so many channels.
+/// Like [`write()`], with this sample rate and channel count.
 pub fn write_as(path: &Path, hertz: f64, seconds: usize, (rate, channels): (u32, u16)) {
     let samples: Vec<u8> = (0..seconds * rate as usize)
         .map(|n| ((TAU * hertz * n as f64 / f64::from(rate)).sin() * 16_000.0) as i16)
@@ -37,13 +37,14 @@ fn header(bytes: usize, rate: u32, channels: u16) -> Vec<u8> {
     head
 }
 
-/// A recording: its rate and its samples, channels mixed.
+/// Mono audio: the sample rate and the samples.
 pub struct Recording {
     pub rate: u32,
     pub samples: Vec<i16>,
 }
 
-/// Reads a WAV file of 16 bits or mu-law, even one whose writer is not done (its data then reaches to the end of the file).
+/// Reads a 16-bit PCM or mu-law WAV file, even one that is still being written: the data is taken to extend to the end
+/// of the file. Of multi-channel PCM it keeps the first channel. Mu-law channels stay interleaved.
 pub fn read(path: &Path) -> Option<Recording> {
     let bytes = std::fs::read(path).ok()?;
     let word = |at: usize| Some(u16::from_le_bytes(bytes.get(at..at + 2)?.try_into().ok()?));
@@ -70,14 +71,14 @@ pub fn read(path: &Path) -> Option<Recording> {
     Some(Recording { rate, samples })
 }
 
-/// Reads a WAV file of two channels in mu-law: the left one, and the right one.
+/// Reads a stereo mu-law WAV file. Returns the left and right channels.
 pub fn read_channels(path: &Path) -> Option<[Recording; 2]> {
     let Recording { rate, samples } = read(path)?;
     let channel = |nth: usize| samples.iter().skip(nth).step_by(2).copied().collect();
     Some([0, 1].map(|nth| Recording { rate, samples: channel(nth) }))
 }
 
-/// A prompt that the product ships, of 16 kHz, as it is heard at 8 kHz.
+/// A built-in prompt, downsampled from 16 kHz to 8 kHz.
 pub fn prompt(name: &str) -> Recording {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("prompts/en/{name}.wav"));
     let Recording { rate, samples } = read(&path).expect("a shipped prompt");
@@ -86,7 +87,7 @@ pub fn prompt(name: &str) -> Recording {
     Recording { rate: 8_000, samples: halved.collect() }
 }
 
-/// One sample of G.711's mu-law.
+/// Decodes one G.711 mu-law sample.
 fn from_mu_law(byte: u8) -> i16 {
     let byte = !byte;
     let size = ((i16::from(byte & 0xf) * 2 + 33) << (byte >> 4 & 7)) - 33;
@@ -94,7 +95,7 @@ fn from_mu_law(byte: u8) -> i16 {
 }
 
 impl Recording {
-    /// The share of the energy that lies at this frequency, 0 to 1, over the loudest whole seconds' worth of sound.
+    /// The fraction of the energy at this frequency, from 0 to 1, in the first second after any leading silence.
     pub fn share(&self, hertz: f64) -> f64 {
         let loud = self.samples.iter().position(|s| s.unsigned_abs() > 500).unwrap_or(0);
         let sound = &self.samples[loud..];
@@ -114,14 +115,15 @@ impl Recording {
         Recording { rate: self.rate, samples: self.samples[from..].to_vec() }
     }
 
-    /// In how many of its seconds this frequency is most of what is heard.
+    /// The number of seconds in which this frequency has more than half of the energy.
     pub fn seconds_of(&self, hertz: f64) -> usize {
         let seconds = self.samples.chunks(self.rate as usize).map(|second| second.to_vec());
         let seconds = seconds.map(|samples| Recording { rate: self.rate, samples });
         seconds.filter(|second| second.share(hertz) > 0.5).count()
     }
 
-    /// How like the loudest quarter of a second of `other` anything in this one is: 1 is the same, 0 has nothing in common.
+    /// The best normalised cross-correlation between this recording and the loudest 250 ms of `other`: 1 for identical
+    /// audio, 0 for unrelated audio.
     pub fn holds(&self, other: &Recording) -> f64 {
         let length = self.rate as usize / 4;
         let energy = |piece: &[i16]| piece.iter().map(|s| f64::from(*s).powi(2)).sum::<f64>();
@@ -131,7 +133,7 @@ impl Recording {
         let (mut best, mut present) =
             (0.0_f64, self.samples.iter().take(length).copied().map(f64::from).map(|s| s * s).sum::<f64>());
         for (at, heard) in self.samples.windows(length).enumerate() {
-            // Silence need not be compared.
+            // Skip silence.
             if present > loudness / 10.0 {
                 let common = tandem_phones::signal::correlation(heard, sought);
                 best = best.max(common / (present * loudness).sqrt());
@@ -142,12 +144,12 @@ impl Recording {
         best
     }
 
-    /// How long it is.
+    /// The duration.
     pub fn seconds(&self) -> f64 {
         self.samples.len() as f64 / f64::from(self.rate.max(1))
     }
 
-    /// Seconds of sound above the noise.
+    /// The total duration of the samples above the noise floor.
     pub fn seconds_of_sound(&self) -> f64 {
         self.samples.iter().filter(|s| s.unsigned_abs() > 500).count() as f64 / f64::from(self.rate.max(1))
     }

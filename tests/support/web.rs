@@ -1,10 +1,10 @@
-//! A customer's or provider's own server.
+//! A mock HTTP server that stands in for a customer's or provider's endpoint, such as a webhook receiver.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::mpsc::{Receiver, channel};
 
-/// What it was asked.
+/// A request that the server received.
 #[derive(Debug, Clone)]
 pub struct Asked {
     head: String,
@@ -17,7 +17,7 @@ impl Asked {
         loop {
             let mut part = [0; 4096];
             let length = stream.read(&mut part).expect("a request");
-            assert!(length > 0, "cut: {}", String::from_utf8_lossy(&read));
+            assert!(length > 0, "truncated request: {}", String::from_utf8_lossy(&read));
             read.extend_from_slice(&part[..length]);
             let text = String::from_utf8_lossy(&read).into_owned();
             let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
@@ -28,7 +28,7 @@ impl Asked {
         }
     }
 
-    /// Such as `POST /cdrs`.
+    /// The method and path, such as `POST /cdrs`.
     pub fn request_line(&self) -> &str {
         self.head.split(" HTTP/").next().unwrap_or_default()
     }
@@ -39,8 +39,8 @@ impl Asked {
     }
 }
 
-/// Answers each request with this status and JSON, and gives what it was asked. With a 3xx status the text is the
-/// `Location`.
+/// Answers each request with the status and JSON that `handler` returns. With a 3xx status, the text is also the
+/// `Location`. Returns the server's address and a channel of the received requests.
 pub fn serve(answer: impl Fn(&Asked) -> (u16, String) + Send + 'static) -> (SocketAddr, Receiver<Asked>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let (at, (tell, asked)) = (listener.local_addr().expect("an address"), channel());
@@ -54,7 +54,7 @@ pub fn serve(answer: impl Fn(&Asked) -> (u16, String) + Send + 'static) -> (Sock
                 body.len()
             );
             let location = if status / 100 == 3 { format!("Location: {body}\r\n") } else { String::new() };
-            write!(stream, "{head}{location}Connection: close\r\n\r\n{body}").expect("an answer");
+            write!(stream, "{head}{location}Connection: close\r\n\r\n{body}").expect("the response is sent");
             if tell.send(request).is_err() {
                 return;
             }

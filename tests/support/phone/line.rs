@@ -30,7 +30,7 @@ impl Line {
         matches!(self, Line::Web(_))
     }
 
-    /// Opens a SIP WebSocket as a browser does (RFC 7118), over the stream that `secured` returns.
+    /// Opens a SIP WebSocket as a browser does (RFC 7118), over the stream that `wrap_stream` returns.
     pub(super) fn web(
         server: SocketAddr,
         secured: impl FnOnce(TcpStream) -> Box<dyn Stream>,
