@@ -78,7 +78,6 @@ impl Api {
         prometheus: PrometheusHandle,
         limits: Limits,
     ) -> Api {
-        crate::metrics::describe();
         Api {
             liveness: Arc::default(),
             audits: Arc::default(),

@@ -86,7 +86,10 @@ mod tests {
         let first = done("ann", 1);
         assert!(first.is_some() && done("ann", 1).is_none());
         assert_eq!(audits.taken(), 1);
-        assert!(done("bob", 1).is_some() && done("ann", 2).is_some(), "other tokens and calls are independent");
+        assert!(
+            done("bob", 1).is_some() && done("ann", 2).is_some(),
+            "other tokens and calls are independent"
+        );
         drop(first);
         assert!(done("ann", 1).is_some(), "it can be repeated once it is audited");
         assert_eq!(audits.taken(), 0);

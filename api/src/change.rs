@@ -187,9 +187,10 @@ fn from_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
         serde_json::error::Category::Data => unfit(&error),
         serde_json::error::Category::Io
         | serde_json::error::Category::Syntax
-        | serde_json::error::Category::Eof => {
-            Problem::bad_request(format!("the request body is not valid JSON: {}", cut(&error.to_string(), DETAIL_MAX)))
-        }
+        | serde_json::error::Category::Eof => Problem::bad_request(format!(
+            "the request body is not valid JSON: {}",
+            cut(&error.to_string(), DETAIL_MAX)
+        )),
     })
 }
 

@@ -37,9 +37,9 @@ impl Freshness {
     /// Waits until this node's view meets the requested consistency.
     pub(crate) async fn wait(&self, api: &Api) -> Result<(), Problem> {
         let at_least = match &self.at_least {
-            Some(text) => {
-                text.parse().map_err(|_| Problem::bad_parameter("at_least", "at_least must be a Raft log position"))?
-            }
+            Some(text) => text
+                .parse()
+                .map_err(|_| Problem::bad_parameter("at_least", "at_least must be a Raft log position"))?,
             None => 0,
         };
         let confirmed = match self.consistent.as_deref() {

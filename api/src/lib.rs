@@ -20,10 +20,12 @@ mod freshness;
 mod liveness;
 mod login;
 mod metrics;
+mod openapi;
 mod page;
 mod problem;
 mod query;
 mod rate_deck_import;
+mod refusal_text;
 mod response;
 mod rights;
 mod router;
@@ -38,9 +40,9 @@ pub mod views;
 
 pub use api::{Api, Limits};
 pub use console::has_console;
+pub use openapi::{openapi, published as published_openapi};
 pub use page::List;
 pub use problem::Problem;
-pub use router::openapi;
 pub use server::serve;
 pub use switch::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, NoSwitch, PhoneSocket, Switch, TraceFuture,

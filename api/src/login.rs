@@ -297,7 +297,10 @@ mod tests {
             assert_eq!(guesses.wait(others, now), Duration::ZERO, "{others:?}");
         }
         (0..FREE_OF_ALL).for_each(|_| guesses.failed(&elsewhere[2..], now));
-        assert!(guesses.wait(&elsewhere, now) > Duration::ZERO, "distributed failures delay the whole account");
+        assert!(
+            guesses.wait(&elsewhere, now) > Duration::ZERO,
+            "distributed failures delay the whole account"
+        );
         assert_eq!(guesses.wait(&friend, now), Duration::ZERO);
         assert_eq!(guesses.wait(&stranger, now + 2 * WAIT_MAX), Duration::ZERO);
     }

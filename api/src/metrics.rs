@@ -5,36 +5,9 @@ use std::time::Instant;
 use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::Response;
-use metrics::{counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram};
+use metrics::{counter, gauge, histogram};
 
 use crate::api::Api;
-
-/// Registers the metrics' help texts.
-pub(crate) fn describe() {
-    describe_counter!("tandem_api_requests_total", "HTTP requests answered, by path, method and status");
-    describe_histogram!("tandem_api_request_seconds", "Time to answer an HTTP request");
-    describe_counter!(
-        "tandem_api_streams_cut_total",
-        "Event streams ended because their reader was too slow"
-    );
-    describe_gauge!("tandem_api_audits", "Hang-ups under way or waiting to be written into the audit");
-    describe_counter!(
-        "tandem_api_audits_refused_total",
-        "Hang-ups refused because too many others wait to be written into the audit"
-    );
-    describe_gauge!("tandem_api_streams", "Event streams open on this node");
-    describe_gauge!("tandem_state_position", "The log position that this node has applied");
-    describe_gauge!("tandem_state_calls", "Calls up in the cluster");
-    describe_gauge!("tandem_state_registrations", "Registrations in the cluster");
-    describe_gauge!("tandem_node_calls", "Calls that this node owns");
-    describe_gauge!("tandem_node_registrations", "Registrations whose way to the phone this node holds");
-    describe_gauge!("tandem_quorum", "1 while a quorum of nodes answers");
-    describe_gauge!(
-        "tandem_members_down",
-        "Members without a lease (before leases are in force: that don't answer this node)"
-    );
-    describe_gauge!("tandem_ready", "1 while this node may take calls");
-}
 
 /// Updates the gauges before a scrape.
 pub(crate) async fn refresh(api: &Api) {

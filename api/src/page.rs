@@ -52,7 +52,8 @@ impl PageQuery {
     /// Decodes the cursor into the key after which the page starts.
     pub(crate) fn after<K: Record>(&self) -> Result<Option<K>, Problem> {
         let Some(text) = &self.cursor else { return Ok(None) };
-        let bad = || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response");
+        let bad =
+            || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response");
         let bytes = unhex(text).ok_or_else(bad)?;
         decode(&bytes, Rules(NEWEST_APPLY_VERSION)).map(Some).map_err(|_| bad())
     }

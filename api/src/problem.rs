@@ -7,7 +7,10 @@ use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{KeepError, ProposeError, ReadError};
 use tandem_state::Refusal;
+use tandem_state::config::Unfit;
 use utoipa::ToSchema;
+
+use crate::refusal_text::reword;
 
 use crate::csv_table::BadTable;
 use crate::switch::HangupError;
@@ -129,6 +132,11 @@ impl Problem {
         Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid", title, detail).at(field)
     }
 
+    /// 422 with a reason from the replicated state's validation.
+    pub(crate) fn refused_value(field: impl Into<String>, stored_reason: &str) -> Problem {
+        Problem::invalid(field, reword(stored_reason))
+    }
+
     /// 422: the idempotency key was used for a different request.
     pub(crate) fn key_reused() -> Problem {
         let detail =
@@ -198,7 +206,7 @@ impl From<Refusal> for Problem {
             | Refusal::NoSuch(_)
             | Refusal::NoBinding
             | Refusal::NoCall => Problem::not_found(text),
-            Refusal::Invalid { field, why } => Problem::invalid(field, why),
+            Refusal::Invalid { field, why } => Problem::refused_value(field, &why),
             Refusal::NotInForce { needs, current } => Problem::conflict(format!(
                 "nothing was changed: this request needs state machine version {needs}, and version {current} is \
                  active until every node is upgraded; finish the upgrade, then try again"
@@ -225,6 +233,12 @@ impl From<Refusal> for Problem {
             | Refusal::ExtensionBlocked(_)
             | Refusal::Busy(_) => Problem::conflict(text),
         }
+    }
+}
+
+impl From<Unfit> for Problem {
+    fn from(Unfit { field, why }: Unfit) -> Problem {
+        Problem::refused_value(field, &why)
     }
 }
 

@@ -152,21 +152,21 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
             continue;
         }
         if row.as_slice().iter().any(|byte| b"\r\n".contains(byte)) {
-            return Err(
-                format!("line {line}: a quote is not closed, so the field would include the following rows").into()
-            );
+            return Err(format!(
+                "line {line}: a quote is not closed, so the field would include the following rows"
+            )
+            .into());
         }
         let read = rate(&row, &columns, &headers, currency).and_then(|rate| {
             if rate.minimum > Money(0)
                 && unclear.and_then(|at| row.get(*at)).is_some_and(|field| !field.contains(&b'.'))
             {
-                let why = "may be seconds or money; choose with --map first_s=Minimum or --map minimum=Minimum";
+                let why =
+                    "may be seconds or money; choose with --map first_s=Minimum or --map minimum=Minimum";
                 return Err((Column::Minimum, why.to_owned()));
             }
             match lines.insert(rate.prefix.clone(), line) {
-                Some(first) => {
-                    Err((Column::Prefix, format!("{} is already on line {first}", rate.prefix)))
-                }
+                Some(first) => Err((Column::Prefix, format!("{} is already on line {first}", rate.prefix))),
                 None => Ok(rate),
             }
         });
@@ -214,8 +214,9 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
     let there = headers.join(", ");
     let (mut columns, mut taken) = (BTreeMap::new(), Vec::new());
     for named in named {
-        let (field, header) =
-            named.split_once('=').ok_or_else(|| format!("{named:?} is not a column mapping such as per_minute=Rate"))?;
+        let (field, header) = named
+            .split_once('=')
+            .ok_or_else(|| format!("{named:?} is not a column mapping such as per_minute=Rate"))?;
         if field == IGNORED {
             taken.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
             continue;
@@ -276,10 +277,16 @@ fn rate(
         },
     };
     if row.len() > headers.len() {
-        return Err((Column::PerMinute, "the row has more fields than the header; check for a decimal comma".to_owned()));
+        return Err((
+            Column::PerMinute,
+            "the row has more fields than the header (check for a decimal comma)".to_owned(),
+        ));
     }
     if let Some((column, _)) = columns.iter().filter(|(_, at)| **at >= row.len()).min_by_key(|(_, at)| **at) {
-        return Err((*column, "is missing because the row is too short; the file may be truncated".to_owned()));
+        return Err((
+            *column,
+            "is missing because the row is too short; the file may be truncated".to_owned(),
+        ));
     }
     let said = text(Column::Currency)?;
     if !said.is_empty() && !said.eq_ignore_ascii_case(currency) {
@@ -423,7 +430,7 @@ mod tests {
         let told = prices(text).unwrap_err();
         let lines: Vec<&str> = told.split("; ").collect();
         assert_eq!(lines.len(), 6, "{told}");
-        assert!(lines[0].starts_with("line 4, column rate: \"0,02\" is no amount"), "{told}");
+        assert!(lines[0].starts_with("line 4, column rate: \"0,02\" is not an amount"), "{told}");
         assert_eq!(lines[1], "line 5, column code: +44 is already on line 2");
         assert_eq!(lines[2], "line 6, column code: \"04\" is not a prefix such as 4420");
         assert!(lines[3].starts_with("line 7") && lines[4] == "line 8, column rate: is empty", "{told}");
@@ -442,9 +449,7 @@ mod tests {
             let why = prices(text).unwrap_err();
             assert!(why.contains(told), "{text}: {why}");
         }
-        assert!(
-            read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("found: a, b")
-        );
+        assert!(read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("found: a, b"));
         assert!(read(b"a,b\n", &["prize=a".into()], "GBP").is_err());
     }
 

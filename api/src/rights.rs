@@ -4,7 +4,7 @@
 use axum::http::Method;
 use tandem_state::config::UserRole::{self, Operator, Reseller, Supervisor, TenantAdmin, User};
 
-use crate::router::openapi;
+use crate::openapi::openapi;
 
 /// Route prefix, minimum role to read, and minimum role to write. The longest matching prefix applies. A route that
 /// matches none is for operators only.

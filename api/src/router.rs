@@ -1,7 +1,5 @@
-//! The route table, the middleware (metrics, panics, timeout, CORS), and the OpenAPI document that is generated from
-//! the routes.
+//! The route table and the middleware (metrics, panics, timeout, CORS).
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use axum::Router;
@@ -12,12 +10,6 @@ use axum::response::{IntoResponse, Response};
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::cors::{AllowOrigin, CorsLayer};
-use utoipa::openapi::schema::SchemaType;
-use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
-use utoipa::openapi::{
-    ArrayBuilder, ContactBuilder, Content, InfoBuilder, ObjectBuilder, OpenApi, Ref, RefOr, ResponseBuilder,
-    Schema, Type,
-};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -30,13 +22,6 @@ use crate::routes::{
     provision, queue_statistics, rates, recordings, registrations, rerate, resources, salvage,
     scheduled_calls, session, tenants, tokens, trace, voicemail, websocket,
 };
-
-static DOCUMENT: LazyLock<OpenApi> = LazyLock::new(|| described(documented().split_for_parts().1));
-
-/// The OpenAPI 3.1 document of this API.
-pub fn openapi() -> &'static OpenApi {
-    &DOCUMENT
-}
 
 /// Builds the router with its middleware.
 pub(crate) fn router(api: Api) -> Router {
@@ -73,7 +58,8 @@ fn among_nodes(api: &Api) -> CorsLayer {
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
-fn documented() -> OpenApiRouter<Api> {
+/// All routes with their OpenAPI descriptions.
+pub(crate) fn documented() -> OpenApiRouter<Api> {
     resources::add_to(OpenApiRouter::new())
         .routes(routes!(cluster::status))
         .routes(routes!(cluster::hash))
@@ -163,70 +149,7 @@ fn documented() -> OpenApiRouter<Api> {
 #[utoipa::path(get, path = "/v1/openapi.json", tag = "health", security(()),
     responses((status = 200, description = "The OpenAPI 3.1 document", content_type = "application/json")))]
 async fn document() -> Response {
-    axum::Json(openapi()).into_response()
-}
-
-/// Adds the API's description, the bearer token scheme, read-only fields, operation IDs and the default error response.
-fn described(mut document: OpenApi) -> OpenApi {
-    document.info = InfoBuilder::new()
-        .title("Tandem")
-        .version(env!("CARGO_PKG_VERSION"))
-        .description(Some(
-            "A multi-tenant SIP softswitch. Use any node; X-Tandem-Applied gives a response's Raft log position.",
-        ))
-        .contact(Some(ContactBuilder::new().name(Some("The operator of this cluster")).build()))
-        .build();
-    let components = document.components.get_or_insert_default();
-    components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
-    let (name, schema) =
-        (<Problem as utoipa::ToSchema>::name(), <Problem as utoipa::PartialSchema>::schema());
-    components.schemas.insert(name.into_owned(), schema);
-    for (name, figures, live) in resources::figures() {
-        if let Some(RefOr::T(Schema::Object(list))) = components.schemas.get_mut(&format!("List_{name}")) {
-            let items = ArrayBuilder::new().items(Ref::from_schema_name(&name));
-            list.properties.insert("items".to_owned(), items.into());
-        }
-        let Some(RefOr::T(Schema::Object(schema))) = components.schemas.get_mut(&name) else { continue };
-        let shown = figures.iter().map(|figure| {
-            let count = ObjectBuilder::new().schema_type(Type::Integer).read_only(true);
-            (figure.name.to_owned(), count.description(Some(figure.what)).into())
-        });
-        schema.properties.extend(shown);
-        for shown in live {
-            let value = ObjectBuilder::new()
-                .schema_type(SchemaType::AnyValue)
-                .read_only(true)
-                .description(Some(shown.what));
-            schema.properties.entry(shown.name.to_owned()).or_insert_with(|| value.into());
-        }
-    }
-    document.security = Some(vec![SecurityRequirement::new("token", Vec::<String>::new())]);
-    let content = Content::new(Some(Ref::from_schema_name("Problem")));
-    let problem =
-        ResponseBuilder::new().description("An error, as RFC 9457 problem details").content("application/problem+json", content).build();
-    for (path, item) in &mut document.paths.paths {
-        let operations = [
-            ("get", &mut item.get),
-            ("put", &mut item.put),
-            ("post", &mut item.post),
-            ("delete", &mut item.delete),
-        ];
-        let operations =
-            operations.into_iter().filter_map(|(verb, operation)| Some((verb, operation.as_mut()?)));
-        for (verb, operation) in operations {
-            let place = path.trim_start_matches("/v1").replace(['{', '}'], "").replace(['/', '-', '.'], "_");
-            operation.operation_id = Some(format!("{verb}{place}"));
-            for response in operation.responses.responses.values_mut() {
-                if let RefOr::T(response) = response
-                    && response.description.is_empty()
-                {
-                    response.description = "Success".to_owned();
-                }
-            }
-            operation.responses.responses.insert("default".to_owned(), problem.clone().into());
-        }
-    }
-    document
+    axum::Json(crate::openapi::published()).into_response()
 }
 
 async fn late(_: tower::BoxError) -> Problem {

@@ -85,8 +85,7 @@ pub(crate) struct OverTls;
 
 /// Rejects every plain HTTP request from another host, because its token would be exposed in transit.
 fn in_clear() -> Router {
-    Router::new()
-        .fallback(async || Problem::bad_request("this port requires HTTPS; use an https:// URL"))
+    Router::new().fallback(async || Problem::bad_request("this port requires HTTPS; use an https:// URL"))
 }
 
 async fn answer(

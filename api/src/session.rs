@@ -82,7 +82,11 @@ impl Session {
     }
 
     pub(crate) fn operator(&self) -> Result<(), Problem> {
-        if self.is_operator() { Ok(()) } else { Err(Problem::forbidden("this operation requires an operator token")) }
+        if self.is_operator() {
+            Ok(())
+        } else {
+            Err(Problem::forbidden("this operation requires an operator token"))
+        }
     }
 
     /// Fails with 403 unless the token belongs to an operator or to this tenant's reseller.
@@ -90,7 +94,9 @@ impl Session {
         if self.is_operator() || self.sells(to) {
             return Ok(());
         }
-        Err(Problem::forbidden("this operation requires an operator token, or a token of the tenant's reseller"))
+        Err(Problem::forbidden(
+            "this operation requires an operator token, or a token of the tenant's reseller",
+        ))
     }
 
     /// Fails with 403 if `email` is the session's own user. Users change their own credentials only on routes that ask
@@ -164,7 +170,9 @@ impl FromRequestParts<Api> for Session {
             ));
         }
         if token.once {
-            return Err(Problem::forbidden("this is a login link's token; use it to open a session with POST /v1/session"));
+            return Err(Problem::forbidden(
+                "this is a login link's token; use it to open a session with POST /v1/session",
+            ));
         }
         let who = Who::of(&view, owner, token);
         let route = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);

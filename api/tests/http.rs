@@ -66,7 +66,11 @@ async fn without_a_valid_token_nothing_is_told() {
         assert_eq!(node.ask("GET", path, "", None, &[]).await.status, 200, "{path}");
     }
     let reply = node.ask("GET", "/readyz", "", None, &[]).await;
-    assert_eq!((reply.status, reply.header("retry-after")), (503, Some("2")), "a node without call control is not ready");
+    assert_eq!(
+        (reply.status, reply.header("retry-after")),
+        (503, Some("2")),
+        "a node without call control is not ready"
+    );
     node.stop().await;
 }
 
@@ -130,7 +134,11 @@ async fn tenants_extensions_and_numbers_are_made_changed_and_removed() {
     assert_eq!(secret(&node), before, "an omitted password is kept");
     assert_eq!(put(path, json!({"number": "8"})).await.status, 422);
     for place in [path, "/v1/tenants/initech"] {
-        assert_eq!(put(place, node.get(place).await.body).await.status, 200, "a GET response is a valid PUT body");
+        assert_eq!(
+            put(place, node.get(place).await.body).await.status,
+            200,
+            "a GET response is a valid PUT body"
+        );
     }
     assert_eq!(put(path, json!({"password": ""})).await.status, 422, "an empty password is refused");
     assert_eq!(put(path, json!(["7", "Peter"])).await.status, 400, "an array is not an object");
@@ -181,7 +189,11 @@ async fn a_device_has_a_secret_that_only_the_export_tells_and_holds_its_extensio
         "only operators add devices"
     );
     let taken = "/v1/tenants/globex/devices/001565aabbcc";
-    assert_eq!(node.ask("PUT", taken, &operator, Some(&stock), &[]).await.status, 409, "the device belongs to acme");
+    assert_eq!(
+        node.ask("PUT", taken, &operator, Some(&stock), &[]).await.status,
+        409,
+        "the device belongs to acme"
+    );
     assert_eq!(node.ask("DELETE", path, &operator, None, &[]).await.status, 204);
     node.stop().await;
 }
@@ -326,7 +338,11 @@ async fn tokens_are_shown_once_and_refused_when_removed() {
     }
     assert!((400..500).contains(&node.ask("POST", "/v1/tokens", &operator, None, &[]).await.status));
     assert_eq!(node.get("/v1/tokens").await.body["items"].as_array().unwrap().len(), 2, "admin and t1");
-    assert_eq!(node.ask("DELETE", "/v1/tokens/admin", &operator, None, &[]).await.status, 409, "a token cannot revoke itself");
+    assert_eq!(
+        node.ask("DELETE", "/v1/tokens/admin", &operator, None, &[]).await.status,
+        409,
+        "a token cannot revoke itself"
+    );
     assert_eq!(node.ask("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 204);
     assert_eq!(node.ask("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 404);
     assert_eq!(node.ask("GET", "/v1/tenants/acme", &secret, None, &[]).await.status, 401);

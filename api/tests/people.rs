@@ -68,7 +68,11 @@ async fn a_stranger_who_guesses_has_to_wait_and_ann_does_not() {
     }
     assert_eq!(said, [401, 401, 401, 401, 401, 429, 429]);
     assert_eq!(log_in(&node, right.clone(), &[]).await.status, 429, "an unknown browser is delayed");
-    assert_eq!(log_in(&node, right, &[("cookie", &all)]).await.status, 201, "a trusted browser is not delayed");
+    assert_eq!(
+        log_in(&node, right, &[("cookie", &all)]).await.status,
+        201,
+        "a trusted browser is not delayed"
+    );
     let colleague = json!({"email": "ben@acme.example", "password": PASSWORD});
     assert_eq!(
         log_in(&node, colleague, &[]).await.status,
@@ -103,7 +107,11 @@ async fn a_second_factor_is_asked_for_once_it_was_proved() {
     let with = |code: String| json!({"email": "ann@acme.example", "password": PASSWORD, "code": code});
     assert_eq!(log_in(&node, with(code()), &[]).await.status, 401, "the code was already used for the setup");
     let next = factor.generate(began_s + 30).to_string();
-    assert_eq!(log_in(&node, with(next.clone()), &[]).await.status, 201, "the authenticator's clock may be fast");
+    assert_eq!(
+        log_in(&node, with(next.clone()), &[]).await.status,
+        201,
+        "the authenticator's clock may be fast"
+    );
     assert_eq!(log_in(&node, with(next), &[]).await.status, 401, "a code cannot be replayed");
     node.stop().await;
 }

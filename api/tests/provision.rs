@@ -59,7 +59,11 @@ async fn a_yealink_gets_its_settings_once_by_its_link_and_then_by_its_own() {
     // After the secret changes, the phone uses the old URL to fetch the new one.
     put(&node, json!({"vendor": "yealink", "model": "t54w", "extension": "101", "secret": "x".repeat(32)}))
         .await;
-    assert_eq!(file(&node, &format!("{own}{MAC}.cfg")).await.0, 200, "the old secret still fetches the new one");
+    assert_eq!(
+        file(&node, &format!("{own}{MAC}.cfg")).await.0,
+        200,
+        "the old secret still fetches the new one"
+    );
     assert_eq!(file(&node, &format!("{own}{MAC}.cfg")).await.0, 200);
     let now = file(&node, &format!("/provision/{}/{MAC}.cfg", "x".repeat(32))).await.1;
     assert_ne!(value(&now, "account.1.password"), value(&settings, "account.1.password"));

@@ -84,7 +84,11 @@ pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>
         };
     }
     let step = progress.step().to_owned();
-    told.push(Happening { step, what: "the simulation stops at its event limit".to_owned(), rung: Vec::new() });
+    told.push(Happening {
+        step,
+        what: "the simulation stops at its event limit".to_owned(),
+        rung: Vec::new(),
+    });
     told
 }
 
@@ -94,7 +98,9 @@ fn happens(wish: Wish, caller: &Caller, step: Option<&Step>) -> (Option<String>,
     match wish {
         Wish::Play(prompts) => (Some(format!("the caller hears {}", names(&prompts))), event(Event::Played)),
         Wish::PlayOn(prompts) => (Some(format!("the caller hears {} in a loop", names(&prompts))), None),
-        Wish::PlayMessage(..) => (Some("the caller hears a voicemail message".to_owned()), event(Event::Played)),
+        Wish::PlayMessage(..) => {
+            (Some("the caller hears a voicemail message".to_owned()), event(Event::Played))
+        }
         Wish::Wake(_) => (None, Some(Next::Waits)),
         Wish::Dial { to, .. } => {
             let ring = format!("{} {}", to.join(", "), if to.len() == 1 { "rings" } else { "ring" });
@@ -128,7 +134,9 @@ fn happens(wish: Wish, caller: &Caller, step: Option<&Step>) -> (Option<String>,
             let ended = (caller.unanswered)(&[]).map(|_| Event::Turn(Turn::Over("timeout".to_owned())));
             let what = format!("the caller waits in the queue {queue}");
             match ended {
-                Some(event) => (Some(format!("{what} until the maximum wait time is reached")), Some(Next::Event(event))),
+                Some(event) => {
+                    (Some(format!("{what} until the maximum wait time is reached")), Some(Next::Event(event)))
+                }
                 None => (Some(format!("{what}, and an agent answers")), Some(Next::Over)),
             }
         }
@@ -228,6 +236,9 @@ mod tests {
     fn who_goes_round_and_round_is_left_there() {
         let circle = r#"{"a": {"play": {"prompt": "welcome"}, "then": {"done": "a"}}}"#;
         let told = walk(circle, "a", &caller(""));
-        assert_eq!((told.len(), told.last().unwrap().as_str()), (2 * EVENTS_MAX, "a: the simulation stops at its event limit"));
+        assert_eq!(
+            (told.len(), told.last().unwrap().as_str()),
+            (2 * EVENTS_MAX, "a: the simulation stops at its event limit")
+        );
     }
 }

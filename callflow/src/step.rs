@@ -296,6 +296,7 @@ macro_rules! table {
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 $name: Option<$type>,
             )*
+            /// Next steps. Maps each outcome to the name of the next step. Example: `{"timeout": "voicemail"}`.
             #[serde(default, skip_serializing_if = "Then::is_empty")]
             then: Then,
         }

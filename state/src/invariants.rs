@@ -80,9 +80,7 @@ impl State {
         holds(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
         holds(1, rebuilt.queues.offers == self.queues.offers, || "queue offers".to_owned())?;
         holds(1, rebuilt.calls.monitors == self.calls.monitors, || "monitored calls".to_owned())?;
-        holds(1, rebuilt.recordings.active == self.recordings.active, || {
-            "active recordings".to_owned()
-        })?;
+        holds(1, rebuilt.recordings.active == self.recordings.active, || "active recordings".to_owned())?;
         holds(1, rebuilt.conferences.participants == self.conferences.participants, || {
             "conference participants".to_owned()
         })?;
@@ -149,7 +147,9 @@ impl State {
             .map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX))
             .sum();
         holds(5, inside == engaged, || format!("{inside} legs without a trunk, {engaged} by number"))?;
-        holds(5, legs == self.calls.legs.len(), || format!("{} leg rows, {legs} in calls", self.calls.legs.len()))
+        holds(5, legs == self.calls.legs.len(), || {
+            format!("{} leg rows, {legs} in calls", self.calls.legs.len())
+        })
     }
 
     /// 6: a call's owner and tenant exist.

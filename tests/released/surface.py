@@ -61,6 +61,8 @@ def http_api(node: Node) -> Iterator[str]:
     # The labels of this metric are not written next to its name in the source.
     for labels in re.findall(r"^tandem_api_requests_total\{(.*)\} ", samples, re.MULTILINE):
         yield from (f"metric tandem_api_requests_total {label}" for label in re.findall(r'(\w+)="', labels))
+    # Generated clients name their classes after the schemas.
+    yield from (f"schema {name}" for name in document["components"]["schemas"])
     for path, methods in document["paths"].items():
         for method, operation in methods.items():
             # Clients do not see the names of path parameters.

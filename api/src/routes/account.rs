@@ -107,7 +107,9 @@ pub(crate) async fn enter(
     let cdr = cdr.unwrap_or_default();
     let cost = if cdr.is_empty() { None } else { Some(cost_of(&api, id, cdr.clone()).await?) };
     match cost {
-        Some(None) => return Err(Problem::invalid("cdr", format!("tenant {tenant} has no CDR with this ID"))),
+        Some(None) => {
+            return Err(Problem::invalid("cdr", format!("tenant {tenant} has no CDR with this ID")));
+        }
         Some(Some(cost)) if kind == EntryKind::Refund && amount > cost => {
             let why = format!("the refund exceeds the call's remaining cost of {cost}");
             return Err(Problem::invalid("amount", why));

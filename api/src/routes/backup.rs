@@ -37,7 +37,10 @@ pub(crate) async fn backup(api: Shared, change: Change<Backup>) -> Result<Respon
     change.session.operator()?;
     let passphrase = change.body.passphrase;
     if passphrase.chars().count() < PASSPHRASE_MIN {
-        return Err(Problem::invalid("passphrase", format!("the passphrase must have at least {PASSPHRASE_MIN} characters")));
+        return Err(Problem::invalid(
+            "passphrase",
+            format!("the passphrase must have at least {PASSPHRASE_MIN} characters"),
+        ));
     }
     let missing = |file| {
         Problem::unavailable(format!(

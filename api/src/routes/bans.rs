@@ -90,7 +90,8 @@ pub(crate) async fn lift(
         .parse()
         .ok()
         .filter(|address| *address != unspecified);
-    let address = address.ok_or_else(|| Problem::bad_parameter("address", "address must be an IP address"))?;
+    let address =
+        address.ok_or_else(|| Problem::bad_parameter("address", "address must be an IP address"))?;
     let command = Command::LiftBan { address };
     api.cluster.propose(session.principal(), None, command).await?.outcome?;
     Ok(StatusCode::NO_CONTENT)

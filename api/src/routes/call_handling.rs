@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::Command;
-use tandem_state::config::{Calendar, ConfigChange, Extension, Forward, Resource, Secret, Unfit, UserRole};
+use tandem_state::config::{Calendar, ConfigChange, Extension, Forward, Resource, Secret, UserRole};
 use utoipa::ToSchema;
 
 use super::Shared;
@@ -89,7 +89,7 @@ pub(crate) async fn change(
     let known = own(&session, &tenant, &number)?.clone();
     let mut now =
         Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
-    now.complete(Some(&known), "", &Here).map_err(|Unfit { field, why }| Problem::invalid(field, why))?;
+    now.complete(Some(&known), "", &Here)?;
     let changes = vec![ConfigChange::put(tenant, now.clone())];
     let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
     Ok(Answer::ok(done.position, (&now).into()))

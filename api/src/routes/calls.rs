@@ -140,7 +140,9 @@ async fn keep_in_audit(api: Api, session: Session, call: CallId, writing: Writin
     for _ in 0..AUDIT_TRIES_MAX {
         match audit(&api, &session, format!("hang up call {call}")).await {
             Ok(()) => return drop(writing),
-            Err(problem) => tracing::warn!(%call, ?problem, "cannot write the audit record of a hang-up; retrying"),
+            Err(problem) => {
+                tracing::warn!(%call, ?problem, "cannot write the audit record of a hang-up; retrying")
+            }
         }
         tokio::time::sleep(AUDIT_PAUSE).await;
     }

@@ -99,9 +99,7 @@ pub(crate) async fn invite(
     if let Some(name) = &node
         && change.session.view.nodes.records.values().any(|record| record.name == *name)
     {
-        return Err(Problem::conflict(format!(
-            "node {name} already exists; if it is lost, remove it first"
-        )));
+        return Err(Problem::conflict(format!("node {name} already exists; if it is lost, remove it first")));
     }
     let action = format!("invite a {} node{called} for {valid_s} s", change.body.role);
     // Audit first, so that no join token is issued without a record.

@@ -168,6 +168,6 @@ async fn write(api: &Api, session: &Session, parts: Vec<Vec<ConfigChange>>) -> R
 
 impl From<PlanError> for Problem {
     fn from(error: PlanError) -> Problem {
-        Problem::invalid(error.what, error.why)
+        Problem::refused_value(error.what, &error.why)
     }
 }

@@ -7,7 +7,7 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use serde::Deserialize;
-use tandem_state::config::{Clear, ConfigChange, Resource, Secret, Unfit, User};
+use tandem_state::config::{Clear, ConfigChange, Resource, Secret, User};
 use tandem_state::{Command, TenantId};
 use utoipa::ToSchema;
 
@@ -52,7 +52,7 @@ pub(crate) async fn password(
     }
     let mut now = User { password: Clear(Some(body.password)), ..user.clone() };
     let completed = now.complete(Some(user), "", &Here);
-    completed.map_err(|Unfit { field, why }| Problem::invalid(field, why))?;
+    completed?;
     session.change(&api, now).await?;
     Ok(StatusCode::NO_CONTENT)
 }

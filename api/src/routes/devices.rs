@@ -103,7 +103,7 @@ fn read(
         device.extension = field("extension").map(str::to_owned).or(device.extension);
         let fits = device.complete(former, domain, &Here).and_then(|()| device.check());
         if let Err(Unfit { field, why }) = fits {
-            bad.push(format!("line {line}: {field} {why}"));
+            bad.push(format!("line {line}: {field} {}", crate::refusal_text::reword(&why)));
         } else if devices.insert(mac.clone(), device).is_some() {
             bad.push(format!("line {line}: {mac} is listed twice"));
         }

@@ -40,7 +40,10 @@ pub(crate) async fn explain(
 ) -> Result<Answer<ExplainedView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     if from.is_empty() || to.is_empty() {
-        return Err(Problem::bad_parameter("from", "both from (the calling extension) and to (the dialled number) are required"));
+        return Err(Problem::bad_parameter(
+            "from",
+            "both from (the calling extension) and to (the dialled number) are required",
+        ));
     }
     let explained = api.switch.explain(id, &from, &to);
     let none = || Problem::unavailable("this node does not handle calls; use another node");

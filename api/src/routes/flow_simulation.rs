@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
-use tandem_state::config::{Callflow, ConfigChange, Resource, Unfit};
+use tandem_state::config::{Callflow, ConfigChange, Resource};
 use tandem_state::simulation::{Caller, Happening, rehearse};
 use utoipa::ToSchema;
 
@@ -61,7 +61,7 @@ pub(crate) async fn run(
     let flow = body.flow.map(|flow| Callflow { name: name.clone(), ..flow }).or_else(saved);
     let flow = flow.ok_or_else(|| Problem::not_found(format!("no call flow {name}")))?;
     // Validate as for saving: the resources that the call flow refers to must exist.
-    flow.check().map_err(|Unfit { field, why }| Problem::invalid(field, why))?;
+    flow.check()?;
     session.view.check_changes([ConfigChange::put(name_of_tenant.as_str(), flow.clone())].iter())?;
     if !body.keys.bytes().all(|key| key.is_ascii_digit() || b"*#ABCD".contains(&key)) {
         return Err(Problem::invalid("keys", "keys must contain only 0 to 9, *, # and A to D"));

@@ -145,6 +145,8 @@ fn refused(node: &str, error: MemberError) -> Problem {
     match error {
         MemberError::NoNode => Problem::not_found(format!("no node {node} in this cluster")),
         MemberError::Refused(why) => Problem::conflict(why),
-        MemberError::NoLeader => Problem::unavailable("timed out waiting for a Raft leader to make the change"),
+        MemberError::NoLeader => {
+            Problem::unavailable("timed out waiting for a Raft leader to make the change")
+        }
     }
 }

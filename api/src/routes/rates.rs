@@ -71,7 +71,10 @@ pub(crate) async fn import(
         })?,
     };
     if since < now {
-        return Err(Problem::bad_parameter("since", "since must not be in the past: earlier calls were already rated"));
+        return Err(Problem::bad_parameter(
+            "since",
+            "since must not be in the past: earlier calls were already rated",
+        ));
     }
     let named: Vec<String> = map.split(',').filter(|pair| !pair.is_empty()).map(str::to_owned).collect();
     let PriceList { rates, unread } =
@@ -112,8 +115,8 @@ async fn before(api: &Api, view: &State, deck: &str, at: ClusterTime) -> Result<
         return Ok(known(view, deck)?.rates.iter().cloned().collect());
     };
     let bytes = api.cluster.file(table.file).await.map_err(|_| Problem::internal())?;
-    let bytes =
-        bytes.ok_or_else(|| Problem::unavailable("no reachable node has the previous version of the rate deck"))?;
+    let bytes = bytes
+        .ok_or_else(|| Problem::unavailable("no reachable node has the previous version of the rate deck"))?;
     let rules = tandem_encoding::Rules(tandem_state::tables::NEWEST_APPLY_VERSION);
     blocking(move || tandem_encoding::decode(&bytes, rules)).await?.map_err(|_| Problem::internal())
 }

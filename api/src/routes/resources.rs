@@ -293,7 +293,7 @@ pub(super) async fn put<T: Listed>(
         return Err(Problem::invalid("steps", why));
     }
     let domain = known.map_or("", |(_, domain)| domain);
-    one.complete(former, domain, &Here).map_err(|Unfit { field, why }| Problem::invalid(field, why))?;
+    one.complete(former, domain, &Here)?;
     let mut changes = vec![ConfigChange::put(tenant.clone(), one.clone())];
     if T::IS_TENANT
         && let (Some((id, former)), Some(domain)) = (known, one.claim())

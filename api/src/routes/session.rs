@@ -93,7 +93,11 @@ impl LoggedIn {
     /// The session's user. Fails for a session that an extension's login link opened.
     pub(super) fn user(&self) -> Result<&User, Problem> {
         let user = self.view.find::<User>(self.owner, &self.token.user);
-        user.ok_or_else(|| Problem::conflict("this session was opened by an extension's login link, so it has no user account"))
+        user.ok_or_else(|| {
+            Problem::conflict(
+                "this session was opened by an extension's login link, so it has no user account",
+            )
+        })
     }
 
     pub(super) async fn change(&self, api: &Api, user: User) -> Result<(), Problem> {

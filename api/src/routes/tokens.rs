@@ -48,16 +48,25 @@ impl TokenBody {
     fn owner(&self, view: &State) -> Result<TenantId, Problem> {
         if let Some((field, kind, key)) = self.whose() {
             if self.tenant.is_some() || self.role.is_some() || self.extension.is_some() {
-                return Err(Problem::invalid(field, "omit tenant, role and extension when you give user or device"));
+                return Err(Problem::invalid(
+                    field,
+                    "omit tenant, role and extension when you give user or device",
+                ));
             }
             let known = view.index.claims.get(&(kind, key.clone())).map(|(owner, _)| *owner);
             return known.ok_or_else(|| Problem::invalid(field, format!("no {field} {key}")));
         }
         match (self.role, &self.extension) {
             (None | Some(UserRole::User), Some(_)) => {}
-            (Some(UserRole::User), None) => return Err(Problem::invalid("extension", "the role user requires an extension")),
-            (Some(_), Some(_)) => return Err(Problem::invalid("role", "a token with an extension must have the role user")),
-            _ if self.once => return Err(Problem::invalid("once", "a login link requires a user or an extension")),
+            (Some(UserRole::User), None) => {
+                return Err(Problem::invalid("extension", "the role user requires an extension"));
+            }
+            (Some(_), Some(_)) => {
+                return Err(Problem::invalid("role", "a token with an extension must have the role user"));
+            }
+            _ if self.once => {
+                return Err(Problem::invalid("once", "a login link requires a user or an extension"));
+            }
             _ => {}
         }
         match (self.role, &self.tenant) {
@@ -69,9 +78,7 @@ impl TokenBody {
                 Some((id, _)) => Ok(id),
                 None => Err(Problem::invalid("tenant", format!("no tenant {name}"))),
             },
-            (None, None) => {
-                Err(Problem::invalid("role", "give a tenant, or the role operator"))
-            }
+            (None, None) => Err(Problem::invalid("role", "give a tenant, or the role operator")),
             (Some(_), None) => Err(Problem::invalid("tenant", "this role requires a tenant")),
         }
     }
@@ -122,7 +129,9 @@ pub(crate) async fn create(
     let owner = body.owner(&session.view)?;
     let id = match body.id.clone() {
         Some(id) if is_id(&id) => id,
-        Some(_) => return Err(Problem::invalid("id", "a token ID must have 1 to 64 characters from a-z, 0-9 and -")),
+        Some(_) => {
+            return Err(Problem::invalid("id", "a token ID must have 1 to 64 characters from a-z, 0-9 and -"));
+        }
         None => token::random_id().map_err(|_| Problem::internal())?,
     };
     let now = session.view.time;

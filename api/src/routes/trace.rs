@@ -40,7 +40,8 @@ pub(crate) async fn trace(
     Query(asked): Query<Asked>,
 ) -> Result<Answer<List<SipMessageView>>, Problem> {
     session.operator()?;
-    let call = asked.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID")));
+    let call =
+        asked.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID")));
     let host = asked
         .ip
         .map(|ip| ip.parse::<IpAddr>().map_err(|_| Problem::bad_parameter("ip", "ip must be an IP address")));

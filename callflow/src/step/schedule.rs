@@ -207,7 +207,8 @@ impl TryFrom<String> for Opening {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let why = || format!("{text:?} is not a time range such as \"Mon-Fri 09:00-17:30\" or \"Sat 10:00-13:00\"");
+        let why =
+            || format!("{text:?} is not a time range such as \"Mon-Fri 09:00-17:30\" or \"Sat 10:00-13:00\"");
         Opening::parse(&text).ok_or_else(why)
     }
 }

@@ -57,14 +57,14 @@ pub enum Setting {
     /// Toggles call waiting.
     #[n(6)]
     CallWaiting,
-    /// Schedules one wake-up call for a time such as `07:30`. An empty string cancels it.
+    /// Schedules one wake-up call for a time such as `07:30`. An empty string cancels it. Example: `"07:30"`.
     #[n(7)]
     WakeUp(#[n(1)] String),
     /// Hot desking: logs this extension in at the calling phone. An empty string logs it out.
     #[n(8)]
     #[serde(skip)]
     Sit(#[n(1)] String),
-    /// Blocks or unblocks calls from this number.
+    /// Blocks or unblocks calls from this number. Example: `"+447700900123"`.
     #[n(9)]
     Refuse(#[n(1)] String),
     /// Sets or deletes a speed dial.

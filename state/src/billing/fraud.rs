@@ -405,7 +405,9 @@ mod tests {
                 let one =
                     Attempt { by: Some(party("101")), ..paid_attempt(&state, &format!("+4{id}555"), 60) };
                 let mut create = create_paid(id, one);
-                let Command::CreateCall { call, .. } = &mut create else { unreachable!("expected CreateCall") };
+                let Command::CreateCall { call, .. } = &mut create else {
+                    unreachable!("expected CreateCall")
+                };
                 (call.direction, call.from) = (CallDirection::Inbound, party("+33123"));
                 alerts(&mut state, at, create)
             };

@@ -212,7 +212,10 @@ mod tests {
         let applied = run(&mut state, invoice(901, day(10), 500_000));
         // 8 of 10 days at 10.00, and 5 of 10 days at 3.00.
         assert_eq!(ledger(&applied)[0].entry.amount.to_string(), "-9.50");
-        assert!(run(&mut state, invoice(902, day(10), 0)).outcomes[0].is_err(), "a month is invoiced only once");
+        assert!(
+            run(&mut state, invoice(902, day(10), 0)).outcomes[0].is_err(),
+            "a month is invoiced only once"
+        );
         open(&mut state, day(20), day(30));
         run(&mut state, invoice(903, day(20), 0));
         let written: Vec<(String, String)> = (state.all_of::<Invoice>(TenantId::PROVIDER))

@@ -482,9 +482,16 @@ mod tests {
         let mut state = resold("0.09");
         let one = resold_attempt(&state);
         let unsold = paid_attempt(&state, "+49301234", 60);
-        assert!(matches!(call(&mut state, 9, unsold), Err(Refusal::Invalid { .. })), "the reseller must be charged too");
+        assert!(
+            matches!(call(&mut state, 9, unsold), Err(Refusal::Invalid { .. })),
+            "the reseller must be charged too"
+        );
         assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
-        assert_eq!(call(&mut state, 3, one.clone()), Err(Refusal::NoCredit), "the reseller is out of credit, although the tenant is not");
+        assert_eq!(
+            call(&mut state, 3, one.clone()),
+            Err(Refusal::NoCredit),
+            "the reseller is out of credit, although the tenant is not"
+        );
         let gone = ConfigChange::remove::<crate::config::Tenant>("globex", "globex");
         assert!(run(&mut state, propose(1, 299, configure(vec![gone]))).outcomes[0].is_err());
         let ended = run_at(&mut state, 30_000, propose(1, 300, end_call(1, change(attempt_of(&one, 60)))));

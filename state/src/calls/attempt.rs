@@ -52,7 +52,7 @@ pub struct AttemptEnd {
 }
 
 /// Why a call or attempt ended. `switching::refusal` maps it to a SIP status and reason.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
     /// The call was answered, and one of the parties hung up.

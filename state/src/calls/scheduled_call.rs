@@ -75,19 +75,19 @@ pub enum Purpose {
     #[default]
     #[n(1)]
     WakeUp,
-    /// Dials this number, as an extension would.
+    /// Dials this number, as an extension would. Example: `"+442079460000"`.
     #[n(2)]
     Number(#[n(1)] String),
-    /// Enters this call flow.
+    /// Enters this call flow. Example: `"front-desk"`.
     #[n(3)]
     Flow(#[n(1)] String),
-    /// Joins this queue.
+    /// Joins this queue. Example: `"support"`.
     #[n(4)]
     Queue(#[n(1)] String),
-    /// Joins this conference room.
+    /// Joins this conference room. Example: `"board"`.
     #[n(5)]
     Room(#[n(1)] String),
-    /// Sends this document, a PDF among the tenant's objects, as a fax.
+    /// Sends this document, a PDF among the tenant's objects, as a fax. Example: `"offer"`.
     #[n(6)]
     Fax(#[n(1)] String),
 }
@@ -140,8 +140,16 @@ impl Resource for Appointment {
     const MAX: usize = APPOINTMENTS_MAX;
     const GOES_ALONG: bool = true;
     const LIVE: &'static [Live] = &[
-        Live { name: "tries", what: "Failed tries. The number of unsuccessful calls so far. Example: `1`.", value: tries },
-        Live { name: "call", what: "Call ID. The active call, or null. Example: `\"3f2a9c0e5b7d41e8a6c4d2f0b1e39a57\"`.", value: call },
+        Live {
+            name: "tries",
+            what: "Failed tries. The number of unsuccessful calls so far. Example: `1`.",
+            value: tries,
+        },
+        Live {
+            name: "call",
+            what: "Call ID. The active call, or null. Example: `\"3f2a9c0e5b7d41e8a6c4d2f0b1e39a57\"`.",
+            value: call,
+        },
         Live {
             name: "waits_since",
             what: "Queued at. When a callback joined its queue. Example: `\"2026-12-24T09:30:00.000Z\"`.",
@@ -281,6 +289,9 @@ mod tests {
         };
         assert_eq!(one("early", "+44207946").check(), Ok(()));
         assert!(one("early", "").check().is_err() && one("early", "Bob").check().is_err());
-        assert!(one(&Appointment::id_in_queue("support", 7), "101").check().is_err(), "reserved for queue callbacks");
+        assert!(
+            one(&Appointment::id_in_queue("support", 7), "101").check().is_err(),
+            "reserved for queue callbacks"
+        );
     }
 }

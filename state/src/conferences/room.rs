@@ -109,8 +109,17 @@ impl Resource for Room {
     const KEY: &'static str = "name";
     const HAS_CALLS: bool = true;
     const LIVE: &'static [Live] = &[
-        Live { name: "present", what: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` and `muted`. Example: `[]`.", value: present },
-        Live { name: "locked", what: "Locked. Whether a moderator has locked the conference against new participants.", value: locked },
+        Live {
+            name: "present",
+            what: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` and `muted`. Example: `[]`.",
+            value: present,
+        },
+        Live {
+            name: "locked",
+            what: "Locked. Whether a moderator has locked the conference against new participants. \
+                   Example: `false`.",
+            value: locked,
+        },
         Live {
             name: "pins_refused",
             what: "PIN lockout. Callers locked out by wrong PINs: `inside` (extensions), `outside` (PSTN). Example: `[\"outside\"]`.",

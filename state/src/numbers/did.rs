@@ -19,21 +19,20 @@ pub struct Number {
     pub to: NumberTarget,
 }
 
-/// The destination of a number, in the same tenant. It is an object with exactly one of these keys:
-///
-/// - `extension`: the number of an extension.
-/// - `flow`: the name of a call flow.
-/// - `queue`: the name of a queue.
-/// - `room`: the name of a conference room.
+/// The destination of a number, in the same tenant. It is an object with exactly one of the following keys.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum NumberTarget {
+    /// The number of an extension. Example: `"101"`.
     #[n(1)]
     Extension(#[n(1)] String),
+    /// The name of a call flow. Example: `"front-desk"`.
     #[n(2, since = 2)]
     Flow(#[n(1)] String),
+    /// The name of a queue. Example: `"support"`.
     #[n(3, since = 2)]
     Queue(#[n(1)] String),
+    /// The name of a conference room. Example: `"board"`.
     #[n(4, since = 2)]
     Room(#[n(1)] String),
 }

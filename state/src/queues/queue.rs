@@ -203,13 +203,21 @@ impl Resource for Queue {
     const KEY: &'static str = "name";
     const HAS_CALLS: bool = true;
     const LIVE: &'static [Live] = &[
-        Live { name: "waiting", what: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and `position`. Example: `[]`.", value: waiting },
+        Live {
+            name: "waiting",
+            what: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and `position`. Example: `[]`.",
+            value: waiting,
+        },
         Live {
             name: "callbacks",
             what: "Pending callbacks. In queue order, each with `id`, `from`, `from_name`, `since`, `tries` and `call`. Example: `[]`.",
             value: callbacks,
         },
-        Live { name: "agents", what: "Agents. Each with its current `state` and the time `since` which it applies. Example: `[]`.", value: agents },
+        Live {
+            name: "agents",
+            what: "Agents. Each with its current `state` and the time `since` which it applies. Example: `[]`.",
+            value: agents,
+        },
     ];
 
     fn key(&self) -> &str {

@@ -63,7 +63,7 @@ pub struct Device {
 const FORMER_MS: u64 = 24 * 3_600_000;
 const KEYS_MAX: usize = 100;
 
-/// A secret string. Tandem stores it, and never writes it to a log.
+/// A secret string. Tandem stores it, and never writes it to a log. Example: `"JBSWY3DPEHPK3PXPJBSWY3DP"`.
 #[derive(Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Secret(pub String);

@@ -198,7 +198,7 @@ pub struct Digests {
     pub sha256: String,
 }
 
-/// A password in plain text. Tandem hashes it on receipt, and never stores or logs it.
+/// A password in plain text. Tandem hashes it on receipt, and never stores or logs it. Example: `"plum-kettle-47"`.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
 pub struct Clear(pub Option<String>);
@@ -446,7 +446,10 @@ mod tests {
         assert!(!format!("{given:?}").contains("hush-"));
         let stored = tandem_encoding::encode(&given);
         assert!(!String::from_utf8_lossy(&stored).contains("hush-"));
-        assert!(serde_json::to_string(&given).unwrap().contains("hush-"), "the client must send the password in the JSON");
+        assert!(
+            serde_json::to_string(&given).unwrap().contains("hush-"),
+            "the client must send the password in the JSON"
+        );
         given.complete(None, "acme.example", &Told).unwrap();
         assert_eq!(
             (given.secret.md5.as_str(), given.password.is_none()),

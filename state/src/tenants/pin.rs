@@ -137,6 +137,10 @@ mod tests {
         at(&mut state, later, asks(8));
         let program = Some(program("+442079460000"));
         at(&mut state, later, checkpoint(8, CallChange { program, ..CallChange::default() }));
-        assert_eq!(state.extension(TenantId(1), "102").unwrap().guesses_elsewhere.count, 0, "a correct PIN resets the count");
+        assert_eq!(
+            state.extension(TenantId(1), "102").unwrap().guesses_elsewhere.count,
+            0,
+            "a correct PIN resets the count"
+        );
     }
 }

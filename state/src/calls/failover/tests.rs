@@ -149,7 +149,10 @@ fn an_owner_hands_a_call_that_talks_to_a_node_that_takes_calls_and_to_no_other()
     assert!(refused(&mut state, 193, hand_over(4, 2)), "the call is still ringing");
     run(&mut state, propose(1, 194, drain(2, true)));
     assert!(refused(&mut state, 195, hand_over(1, 2)), "the target node is draining");
-    assert!(run(&mut state, propose(2, 190, hand_over(1, 3))).outcomes[0].is_err(), "the proposer is not the owner");
+    assert!(
+        run(&mut state, propose(2, 190, hand_over(1, 3))).outcomes[0].is_err(),
+        "the proposer is not the owner"
+    );
     state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
     state.calls.active.get_mut(&CallId(1)).unwrap().invite = Some(Invite::from(&b"INVITE"[..]));
     let applied = run(&mut state, propose(1, 196, hand_over(1, 3)));

@@ -345,7 +345,11 @@ mod tests {
         }
         assert_eq!((holder.handle_timeout(3_400), holder.poll_timeout()), (None, Some(3_450)));
         holder.applied(3_440, leased(1, true, 2));
-        assert_eq!(holder.handle_timeout(3_450), renew(1, 7), "renewals resume, with 350 ms to apply the next");
+        assert_eq!(
+            holder.handle_timeout(3_450),
+            renew(1, 7),
+            "renewals resume, with 350 ms to apply the next"
+        );
         assert_eq!(holder.handle_timeout(3_850), None);
         holder.applied(3_860, leased(1, true, 7));
         assert_eq!(holder.handle_timeout(3_900), renew(1, 8));

@@ -36,18 +36,12 @@ pub enum BadTerms {
     },
     /// The lease is longer than the state machine accepts.
     #[error("a lease of {lease_ms} ms is too long: the maximum is {max_ms} ms")]
-    LeaseTooLong {
-        lease_ms: u64,
-        max_ms: u64,
-    },
+    LeaseTooLong { lease_ms: u64, max_ms: u64 },
     /// Clock drift could let two nodes act at once.
     #[error(
         "a margin of {margin_ms} ms is too short to cover clock drift: this lease needs at least {needed_ms} ms"
     )]
-    MarginTooShort {
-        margin_ms: u64,
-        needed_ms: u64,
-    },
+    MarginTooShort { margin_ms: u64, needed_ms: u64 },
     /// The renew interval is zero.
     #[error("the renew interval must be at least 1 ms")]
     NoInterval,

@@ -131,7 +131,11 @@ fn who_does_not_answer_is_left_alone_and_the_caller_keeps_his_place() {
     run.at(2_000, caller(13));
     assert_eq!(run.at(5_000, in_vain(11, 1)), ["11 missed by 101"]);
     assert_eq!(run.at(6_000, in_vain(12, 1)), ["12 missed by 102"]);
-    assert_eq!(run.at(15_000, Command::Tick), ["11 offered to 101"], "after 10 s, the first caller is offered again");
+    assert_eq!(
+        run.at(15_000, Command::Tick),
+        ["11 offered to 101"],
+        "after 10 s, the first caller is offered again"
+    );
     assert_eq!(run.at(15_500, in_vain(11, 2)), ["11 missed by 101"]);
     assert_eq!(run.at(16_000, Command::Tick), ["11 offered to 102"]);
     assert_eq!(run.at(35_000, Command::Tick), [] as [&str; 0], "the backoff doubles");

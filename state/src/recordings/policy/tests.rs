@@ -63,7 +63,10 @@ fn who_is_always_recorded_is_and_others_are_when_one_of_them_wants_it() {
     assert_eq!(told(&run(&mut state, by(Some("102")))), [started_tape(3)]);
     assert_eq!(told(&run(&mut state, by(Some("102")))), [TapeStep::Stopped], "a pause");
     assert_eq!(told(&run(&mut state, by(None))), [started_tape(3)]);
-    assert!(run(&mut state, by(Some("+441"))).outcomes[0].is_err(), "an external party cannot control recording");
+    assert!(
+        run(&mut state, by(Some("+441"))).outcomes[0].is_err(),
+        "an external party cannot control recording"
+    );
     assert_eq!(state.recordings.active.len(), 1);
 }
 
@@ -82,7 +85,11 @@ fn where_a_limit_is_reached_the_recording_is_refused_and_the_call_goes_on() {
     assert_eq!(told(&second), [refused("recordings at once")]);
     assert_eq!(told(&run_at(&mut state, 121_000, propose(1, 76, Command::Tick))), []);
     let used_up = told(&run_at(&mut state, 123_000, propose(1, 77, Command::Tick)));
-    assert_eq!(used_up, [TapeStep::Stopped, refused("recorded minutes")], "the quota stops a running recording");
+    assert_eq!(
+        used_up,
+        [TapeStep::Stopped, refused("recorded minutes")],
+        "the quota stops a running recording"
+    );
     run_at(&mut state, 200_000, propose(1, 78, end_call(1, CallChange::default())));
     let again = Command::Tape { call: CallId(3), by: None, on: Some(true) };
     assert_eq!(
