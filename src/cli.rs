@@ -20,9 +20,7 @@ pub(crate) use devices::{DevicesCommand, Usual};
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]
 #[command(name = "tandem", version, max_term_width = 120, arg_required_else_help = true)]
-#[command(
-    after_help = "Example:\n  tandem demo    # starts a three-node cluster on this machine"
-)]
+#[command(after_help = "Example:\n  tandem demo    # starts a three-node cluster on this machine")]
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -160,6 +158,21 @@ pub(crate) enum Command {
     Runbook {
         /// The runbook, such as node-lost. If omitted, lists all runbooks
         name: Option<String>,
+    },
+    /// Write the user guide for your customers as HTML, under your own name
+    #[command(
+        after_help = "Example:\n  tandem manual --name 'Example Telecom' --url https://pbx.example.net"
+    )]
+    Manual {
+        /// The name of your service, which replaces "Tandem" in the text
+        #[arg(long)]
+        name: String,
+        /// The address of your console and API, for the examples
+        #[arg(long)]
+        url: Option<String>,
+        /// The folder to write to. It is created if necessary, and pages in it are overwritten
+        #[arg(long, value_name = "DIR", default_value = "manual")]
+        out: PathBuf,
     },
     /// Print a shell completion script (the Debian package installs these)
     #[command(after_help = "Example:\n  source <(tandem completion bash)")]

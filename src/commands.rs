@@ -13,6 +13,7 @@ mod doctor;
 mod drain;
 mod force_quorum;
 mod invoices;
+mod manual;
 mod move_data;
 mod objects;
 mod owner;
@@ -127,6 +128,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Sip(SipCommand::Trace(args)) => with(&args.remote, |client| trace::trace(client, &args)),
         Command::Runbook { name } => runbook::show(name.as_deref()),
+        Command::Manual { name, url, out } => manual::write(&name, url.as_deref(), &out),
         Command::Completion { shell } => completion::show(shell),
         Command::Doctor { remote } => with(&remote, |client| doctor::run(client, remote.format())),
     }

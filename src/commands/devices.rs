@@ -21,6 +21,9 @@ pub(super) async fn import(
     let made: DeviceImportView =
         client.post_file(&super::scoped(Some(&tenant), "devices"), &usual, bytes).await?;
     show(format, &made, |made| {
-        format!("{} phones; `tandem token create --device MAC` creates a phone's provisioning URL\n", made.rows)
+        format!(
+            "{} phones; `tandem token create --device MAC` creates a phone's provisioning URL\n",
+            made.rows
+        )
     })
 }
