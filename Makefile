@@ -13,13 +13,13 @@ FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run
 .DEFAULT_GOAL := help
 
 help: ## this list
-	@echo 'Tandem: a telephone switch for Internet telephony providers, one binary on three nodes.'
+	@echo 'Tandem: a SIP softswitch for Internet telephony providers, one binary on three nodes.'
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | awk -F'|' '{ printf "%-18s %s\n", $$1, $$2 }'
 
 demo: demo-build ## three nodes on this machine, in the foreground (DIR=./demo-data, FILE=apply.yaml)
 	@exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)')
 
-demo-kill: demo-build ## ten calls are up, their node is killed, and a table says what happened to each
+demo-kill: demo-build ## kill a node during ten calls, and report what happened to each
 	@$(FAST_CARGO) build --quiet --features tandem/dev -p tandem -p tandem-chaos-process --bins
 	@exec $(DEBUG)/tandem-chaos demo-kill --program $(DEBUG)/tandem
 
@@ -57,19 +57,19 @@ test: ## format, lints, unit, simulation, end to end with SIPp and baresip; the 
 	@console/build.sh
 	@tests/run all
 
-test-fast: ## the part of the tests without outside programs
+test-fast: ## the tests that need no external programs
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@deploy/install/lint.sh
 	@console/build.sh
 	@tests/run fast
 
-sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n: so many); SEED=n runs that one alone
+sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n changes that); SEED=n runs that one alone
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@tests/run sim
 
-chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEED=n), the long scenes, 200 leaders killed in a row, the package under systemd
+chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEED=n), the long tests, 200 leader kills, the package under systemd
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@deploy/install/phones.sh
@@ -82,7 +82,7 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@console/build.sh
 	@tests/run chaos
 
-bench: ## figures beside Kamailio, rtpengine and etcd, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
+bench: ## benchmarks beside Kamailio, rtpengine and etcd, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@deploy/install/build.sh
 	@deploy/install/bench.sh
 	@deploy/install/browser.sh

@@ -242,7 +242,8 @@ fn unreachable(base: &str) -> anyhow::Error {
 }
 
 fn silent(base: &str) -> anyhow::Error {
-    let todo = "it is hung or overloaded; check its log, or use another node: --api http://HOST:PORT or TANDEM_API";
+    let todo =
+        "it is hung or overloaded; check its log, or use another node: --api http://HOST:PORT or TANDEM_API";
     refused(format!("the node at {base} accepted the connection and did not answer in time"), todo)
 }
 

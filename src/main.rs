@@ -9,8 +9,11 @@ mod commands;
 mod config;
 mod demo;
 mod failure;
+mod metric_catalogue;
 mod node;
 mod output;
+#[cfg(test)]
+mod reference;
 #[cfg(test)]
 mod testing;
 

@@ -64,6 +64,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &BUCKETS_S)
         .context("metrics")?;
     let prometheus = prometheus.install_recorder().context("metrics")?;
+    crate::metric_catalogue::describe();
     let api_listener = bound(|| TcpListener::bind(config.api))
         .await
         .with_context(|| format!("api.listen {}", config.api))?;

@@ -10,8 +10,11 @@ mod subnet;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+
+static CURRENT: LazyLock<String> = LazyLock::new(current_surface);
 
 fn scratch_root() -> PathBuf {
     PathBuf::from(env!("CARGO_TARGET_TMPDIR"))
@@ -31,8 +34,8 @@ fn current_surface() -> String {
 #[test]
 fn everything_that_was_released_still_exists() {
     let list = Path::new(ROOT).join("tests/data/released/surface.txt");
-    let (released, current) = (std::fs::read_to_string(&list).expect("the list"), current_surface());
-    let [released, current] = [&released, &current].map(|text| text.lines().collect::<BTreeSet<_>>());
+    let released = std::fs::read_to_string(&list).expect("the list");
+    let [released, current] = [&released, &*CURRENT].map(|text| text.lines().collect::<BTreeSet<_>>());
     let missing: Vec<&str> = released.difference(&current).copied().collect();
     assert!(
         missing.is_empty(),
@@ -43,4 +46,27 @@ fn everything_that_was_released_still_exists() {
         let all: Vec<&str> = released.union(&current).copied().collect();
         std::fs::write(list, all.join("\n") + "\n").expect("the list is writable");
     }
+}
+
+/// The table row of a reference page that starts with this name.
+fn reference_row(page: &str, name: &str) -> Option<String> {
+    let page = std::fs::read_to_string(Path::new(ROOT).join("docs/reference").join(page)).expect("the page");
+    page.lines().find(|line| line.starts_with(&format!("| `{name}` |"))).map(str::to_owned)
+}
+
+#[test]
+fn the_reference_has_every_event_metric_and_label() {
+    let is_documented = |entry: &&str| match entry.split(' ').collect::<Vec<_>>()[..] {
+        ["event", name] => reference_row("events.md", name).is_some(),
+        ["metric", name] => reference_row("metrics.md", name).is_some(),
+        ["metric", name, label] => reference_row("metrics.md", name).is_some_and(|row| {
+            row.split('|').nth(3).is_some_and(|labels| labels.contains(&format!("`{label}`")))
+        }),
+        _ => true,
+    };
+    let missing: Vec<&str> = CURRENT.lines().filter(|entry| !is_documented(entry)).collect();
+    assert!(
+        missing.is_empty(),
+        "add these to src/metric_catalogue.rs or src/reference/events.rs: {missing:#?}"
+    );
 }

@@ -76,7 +76,9 @@ impl LocalNode {
             Ok(committed) => Some(committed.outcome),
             Err(error) => {
                 match call {
-                    Some(call) => tracing::warn!(%call, %error, "the outcome of a call's proposal is unknown"),
+                    Some(call) => {
+                        tracing::warn!(%call, %error, "the outcome of a call's proposal is unknown")
+                    }
                     None => tracing::warn!(%error, "the outcome of a proposal is unknown"),
                 }
                 metrics::counter!("tandem_proposals_unknown_total").increment(1);

@@ -20,7 +20,11 @@ impl<T: Record> Record for Option<T> {
     fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let mut from = from.inner()?;
         let value = if from.is_at_end() { None } else { Some(T::take(&mut from)?) };
-        if from.is_at_end() { Ok(value) } else { Err(Unreadable::Malformed("an option has more than one value")) }
+        if from.is_at_end() {
+            Ok(value)
+        } else {
+            Err(Unreadable::Malformed("an option has more than one value"))
+        }
     }
 
     fn absent() -> Option<Self> {

@@ -49,8 +49,11 @@ impl Job for Feeds {
         let Some(feed) = self.cluster.view().find::<CdrFeed>(TenantId::PROVIDER, name).cloned() else {
             return Ok(());
         };
-        let http =
-            self.http.get_or_init(client).as_ref().map_err(|error| format!("cannot create the HTTP client: {error}"))?;
+        let http = self
+            .http
+            .get_or_init(client)
+            .as_ref()
+            .map_err(|error| format!("cannot create the HTTP client: {error}"))?;
         send(&self.cluster, http, &feed).await
     }
 

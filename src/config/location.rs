@@ -1,8 +1,8 @@
-//! Where in a TOML text something is wrong: line and key.
+//! Finds the line and key of an error in a TOML text.
 
 use std::ops::Range;
 
-/// `LINE: table.key`, as far as they can be told.
+/// Formats a location as `LINE: table.key`, without the parts that are unknown.
 pub(super) fn of(text: &str, span: Option<Range<usize>>) -> String {
     let Some(span) = span else { return "1".to_owned() };
     let before = text.get(..span.start).unwrap_or(text);

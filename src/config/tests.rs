@@ -73,7 +73,7 @@ fn errors_name_file_line_and_key() {
 }
 
 #[test]
-fn addresses_that_nobody_could_reach_are_refused_by_key() {
+fn an_unreachable_address_is_refused_with_its_key() {
     let all = WHOLE
         .replace("advertise = \"127.0.0.1\"", "")
         .replace("udp = [\"127.0.0.1:5060\"]", "udp = [\"0.0.0.0:5060\"]");
@@ -88,7 +88,7 @@ fn addresses_that_nobody_could_reach_are_refused_by_key() {
 }
 
 #[test]
-fn a_service_address_is_what_phones_are_told_and_sound_stays_at_the_nodes_own() {
+fn sip_advertises_the_service_address_and_rtp_the_nodes_own() {
     let with = |service: &str| {
         parse(&format!("{WHOLE}[service]\n{service}\n").replace("advertise = \"127.0.0.1\"\n", ""))
     };
@@ -101,7 +101,7 @@ fn a_service_address_is_what_phones_are_told_and_sound_stays_at_the_nodes_own() 
     assert_eq!(mover, Mover::Command("/etc/tandem/move".into()));
     for (service, expected) in [
         ("addresses = []\ninterface = \"eth0\"", "service.addresses: must name one"),
-        ("addresses = [\"127.0.0.1\"]\ninterface = \"eth0\"", "service.addresses: must be others"),
+        ("addresses = [\"127.0.0.1\"]\ninterface = \"eth0\"", "service.addresses: must differ"),
         ("addresses = [\"203.0.113.11\"]", "service: must have an interface or a command"),
         ("addresses = [\"203.0.113.11\"]\ninterface = \"eth0\"\ncommand = \"x\"", "service: must have"),
     ] {

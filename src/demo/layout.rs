@@ -111,10 +111,7 @@ impl Layout {
                 fs::write(&path, node.config_text()).with_context(shown)?;
             } else if Config::load(&path)?.api != SocketAddr::from((node.address, node.api)) {
                 let what = format!("{} was made for another address", self.dir.display());
-                return Err(refused(
-                    what,
-                    "use another --dir, or the original --public and --subnet",
-                ));
+                return Err(refused(what, "use another --dir, or the original --public and --subnet"));
             }
         }
         Ok(())
@@ -143,7 +140,8 @@ impl Layout {
         if taken.is_empty() {
             return Ok(());
         }
-        let todo = "stop the process that uses them (see `ss -tulpn`), or use other addresses: --subnet 127.0.1";
+        let todo =
+            "stop the process that uses them (see `ss -tulpn`), or use other addresses: --subnet 127.0.1";
         let shown: Vec<String> = taken.iter().take(4).cloned().collect();
         let more = if taken.len() > shown.len() {
             format!(" and {} more", taken.len() - shown.len())

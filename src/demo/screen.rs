@@ -70,7 +70,9 @@ fn failures(layout: &Layout) -> String {
             pid.display(),
             config.display()
         )
-        + &format!("  The other two nodes continue without {name}. After its restart, it rejoins and catches up.\n\n")
+        + &format!(
+            "  The other two nodes continue without {name}. After its restart, it rejoins and catches up.\n\n"
+        )
 }
 
 fn looking(layout: &Layout) -> String {

@@ -79,19 +79,34 @@ impl Default for Settings {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Phase {
     /// The `dial` step is ringing its targets.
-    Dialling { ringing: Ringing, ring_until_ms: u64 },
+    Dialling {
+        ringing: Ringing,
+        ring_until_ms: u64,
+    },
     /// Tandem answers for a call flow. The caller's 200 waits for the answer's checkpoint, which may already be
     /// proposed.
-    Greeting { is_told: bool },
+    Greeting {
+        is_told: bool,
+    },
     /// The caller is connected to Tandem itself, for example to an IVR or voicemail.
-    Served { until_ms: u64 },
+    Served {
+        until_ms: u64,
+    },
     /// A callee has answered. The caller's 200 waits for the answer's checkpoint.
-    Answering { winner: LegId },
+    Answering {
+        winner: LegId,
+    },
     /// Two parties are bridged.
-    Talking { winner: LegId, until_ms: u64 },
+    Talking {
+        winner: LegId,
+        until_ms: u64,
+    },
     /// The call has ended, and its CDR is not committed yet. `retry_ms` first limits the wait for media statistics, and
     /// after that schedules the next proposal.
-    Ending { figures: bool, retry_ms: Option<u64> },
+    Ending {
+        figures: bool,
+        retry_ms: Option<u64>,
+    },
     Over,
 }
 
@@ -101,7 +116,9 @@ enum Phase {
 enum Ringing {
     No,
     /// Ringing is proposed at this time, unless a target answers first.
-    Since { note_ms: u64 },
+    Since {
+        note_ms: u64,
+    },
     /// Ringing has been proposed.
     Noted,
 }

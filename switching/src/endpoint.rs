@@ -42,15 +42,9 @@ pub enum Input {
         message: Message,
     },
     /// A message arrived that cannot be parsed.
-    Unreadable {
-        flow: Flow,
-        bytes: Bytes,
-        error: ParseError,
-    },
+    Unreadable { flow: Flow, bytes: Bytes, error: ParseError },
     /// The remote end of a flow has become unreachable.
-    FlowLost {
-        flow: Flow,
-    },
+    FlowLost { flow: Flow },
     /// Send a response in a server transaction.
     Respond {
         key: ServerKey,
@@ -59,10 +53,7 @@ pub enum Input {
         under: Option<NodeEpoch>,
     },
     /// Respond to a request from [`Output::New`].
-    Answer {
-        request: Request,
-        answer: Answer,
-    },
+    Answer { request: Request, answer: Answer },
     /// Silently drop a request from [`Output::New`]. A retransmission counts as a new request.
     Drop(Request),
     /// Start a client transaction.
@@ -92,11 +83,7 @@ pub enum Input {
     /// unanswered.
     Abandon(Abandoned),
     /// The dialog's owner did not accept this request, because its inbox is full or it has ended.
-    NotTaken {
-        key: ServerKey,
-        message: Message,
-        flow: Flow,
-    },
+    NotTaken { key: ServerKey, message: Message, flow: Flow },
 }
 
 impl Input {

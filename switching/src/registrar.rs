@@ -65,21 +65,11 @@ pub enum Plan {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Change {
     /// Extends only the exact expiry, without a Raft log entry.
-    Refresh {
-        id: BindingId,
-        expires_s: u32,
-    },
+    Refresh { id: BindingId, expires_s: u32 },
     /// Creates or updates the binding through the Raft log.
-    Bind {
-        id: BindingId,
-        expires_s: u32,
-        command: Box<Command>,
-    },
+    Bind { id: BindingId, expires_s: u32, command: Box<Command> },
     /// Removes the binding through the Raft log.
-    Unbind {
-        id: BindingId,
-        command: Box<Command>,
-    },
+    Unbind { id: BindingId, command: Box<Command> },
 }
 
 /// The origin of a REGISTER.

@@ -14,7 +14,9 @@ use std::sync::Arc;
 /// A TLS client that trusts only this certificate.
 fn tls(stream: TcpStream, certificate: &Path, name: &str) -> Box<dyn Stream> {
     let mut trusted = RootCertStore::empty();
-    trusted.add(CertificateDer::from_pem_file(certificate).expect("a certificate")).expect("a valid root certificate");
+    trusted
+        .add(CertificateDer::from_pem_file(certificate).expect("a certificate"))
+        .expect("a valid root certificate");
     let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()
         .expect("TLS versions")
@@ -74,9 +76,7 @@ fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure()
     assert!(ladder.contains("Via: SIP/2.0/WSS "), "{ladder}");
 
     drop(secure);
-    eventually(SOON, "the closed tab is unregistered", || {
-        registration(&demo, &c).is_none().then_some(())
-    });
+    eventually(SOON, "the closed tab is unregistered", || registration(&demo, &c).is_none().then_some(()));
 
     // The CLI trusts the certificates in `SSL_CERT_FILE`.
     let asked = |api: &str, trusted: &Path| {

@@ -347,5 +347,5 @@ fn a_carrier_that_refuses_most_calls_comes_last_at_all_nodes() {
     second.answer(&mut inc, 486, "Busy Here");
     ann.expect(&mut out, 486);
     let (level, what) = demo.finding(1, 1, "carriers").expect("a finding");
-    assert!(level == "warning" && what == "a takes few calls", "{what}");
+    assert!(level == "warning" && what == "a accepts too few calls", "{what}");
 }

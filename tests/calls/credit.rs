@@ -80,8 +80,7 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     (1..=3).for_each(|node| {
         eventually(SOON, "the balance", || (balance(&demo, node) == amounts("0.00", "0.00")).then_some(()));
     });
-    let told =
-        eventually(SOON, "a CDR for each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
+    let told = eventually(SOON, "a CDR for each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
     let (paid, refused): (Vec<&Value>, Vec<&Value>) =
         told.iter().partition(|cdr| cdr["status"] == "answered");
     assert!(paid.len() == 10 && paid.iter().all(|cdr| cdr["cost"] == "0.10"), "{paid:?}");
@@ -102,7 +101,9 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     let entered = demo.json(2, &["account", "top-up", "acme", "5.00", "--reason", "transfer 4711"]);
     assert_eq!(entered["balance"], "5.00", "{entered}");
     assert_eq!(demo.cli(2, &["account", "adjust", "acme", "-5.000001", "--reason", "a slip"]).0, 1);
-    eventually(SOON, "the top-up on another node", || (balance(&demo, 1) == amounts("5.00", "0.00")).then_some(()));
+    eventually(SOON, "the top-up on another node", || {
+        (balance(&demo, 1) == amounts("5.00", "0.00")).then_some(())
+    });
     let (_, exported) = demo.get(1, "/v1/config").expect("the node answers");
     assert!(exported.contains(r#""balance":"5.00""#), "an export has the current balance: {exported}");
     (1..=3).for_each(|node| {

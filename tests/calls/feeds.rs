@@ -42,7 +42,7 @@ fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
     calls(&[1, 2]);
     let leader = demo.leader(1).expect("a leader");
     let warning = eventually(3 * SOON, "the doctor's warning", || demo.finding(leader, leader, "CDR feeds"));
-    assert!(warning.1.starts_with("billing: it answers 503"), "{warning:?}");
+    assert!(warning.1.starts_with("billing: the server returned 503"), "{warning:?}");
     demo.kill(leader);
     let others: Vec<usize> = (1..=3).filter(|node| *node != usize::from(leader)).collect();
     eventually(SOON, "another leader", || demo.leader(others[0] as u8).filter(|next| *next != leader));

@@ -104,7 +104,9 @@ fn a_phone_on_udp_that_does_not_answer_is_unreachable_stays_registered_and_is_fo
         listed.len() == 1 && listed[0]["state"] == state
     };
     eventually(SOON, "the phone is registered", || listed_as("ok").then_some(()));
-    eventually(Duration::from_secs(60), "the phone is unreachable", || listed_as("unreachable").then_some(()));
+    eventually(Duration::from_secs(60), "the phone is unreachable", || {
+        listed_as("unreachable").then_some(())
+    });
     assert!(registered.elapsed() >= Duration::from_secs(24), "the phone was pinged too soon");
     answering_until(&mut phone, 1, "ok", Duration::from_secs(60));
 }

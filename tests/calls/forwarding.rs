@@ -60,7 +60,10 @@ fn calls_go_where_the_person_who_is_called_has_said() {
     dials(&mut ben, &format!("*42{}", c.number));
     let mut out = ann.call(&b.number);
     let mut inc = carla.rings();
-    assert!(!ben.hears("INVITE", std::time::Duration::from_millis(300)), "the forwarding phone does not ring");
+    assert!(
+        !ben.hears("INVITE", std::time::Duration::from_millis(300)),
+        "the forwarding phone does not ring"
+    );
     carla.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     carla.hang_up(&mut inc);

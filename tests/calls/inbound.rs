@@ -100,5 +100,5 @@ fn the_last_money_is_shared_with_a_forward_and_no_guard_turns_callers_away() {
 
     let account = json!({"tenants": [{"name": "acme", "account": {"rate_deck": "out"}}]}).to_string();
     let (_, told) = demo.ask(1, "POST", "/v1/config", &account).expect("the node answers");
-    assert!(told.contains("account (now without guard, inbound_rate_deck)"), "{told}");
+    assert!(told.contains("account (removes guard, inbound_rate_deck)"), "{told}");
 }

@@ -79,7 +79,7 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     assert_eq!((&told["cheaper"], &told["dearer"]), (&2.into(), &0.into()), "{told}");
     await_decision(&demo, &[1, 3], "first");
     let (code, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930;0.02\n", &[]);
-    assert!(code == 1 && errors.contains("line 2, column Rate: \"0,01\" is no amount"), "{errors}");
+    assert!(code == 1 && errors.contains("line 2, column Rate: \"0,01\" is not an amount"), "{errors}");
     let (_, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930 4931;0.02\n", &[]);
     assert_eq!(errors.lines().filter(|line| line.starts_with("  line ")).count(), 2, "{errors}");
     imported(&demo, "second", rows, &[]);
@@ -116,6 +116,6 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     let token = made["token"].as_str().expect("a token");
     let settings = [format!("TANDEM_API=http://{}:8080", demo.sip(1).ip()), format!("TANDEM_TOKEN={token}")];
     let (_, told, _) = demo.cli_with(&settings, &asked);
-    assert!(told.contains("a minute") && !told.contains("three minutes"), "{told}");
+    assert!(told.contains("per minute") && !told.contains("three minutes"), "{told}");
     assert!(demo.json(1, &asked).to_string().contains("three minutes"));
 }

@@ -60,7 +60,9 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
     let sent = || {
         (1..=3).filter(|node| *node != leader).filter_map(|node| demo.metric(node, "tandem_mails_sent_total"))
     };
-    eventually(Duration::from_secs(20), "the mail is counted as sent", || sent().any(|sent| sent >= 1.0).then_some(()));
+    eventually(Duration::from_secs(20), "the mail is counted as sent", || {
+        sent().any(|sent| sent >= 1.0).then_some(())
+    });
     assert_eq!(demo.items(other, "/v1/tenants/acme/messages").len(), 1, "the message itself stays");
 }
 

@@ -124,7 +124,7 @@ fn limits_refuse_nothing_that_fits_into_them() {
     answered(&mut outside);
     ann.expect(&mut out, 200);
     let said = demo.json(1, &["explain", "call", "--tenant", "acme", "--from", "101", "--to", "600"]);
-    assert!(said.to_string().contains("101 has made 1 of the calls"), "{said}");
+    assert!(said.to_string().contains("101 is using 1 of 1 concurrent"), "{said}");
     ann.hang_up(&mut out);
 
     // With credit for only one of two numbers, the first is called.

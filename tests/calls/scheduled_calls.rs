@@ -238,7 +238,7 @@ fn who_calls_outside_from_the_hall_types_a_pin_and_whoever_guesses_it_is_stopped
 
     let asked = ["explain", "call", "--tenant", "acme", "--from", &hall.number, "--to", "+4930123456"];
     let (code, why, errors) = demo.cli(1, &asked);
-    assert!(code == 0 && why.contains("types its PIN first"), "{why}{errors}");
+    assert!(code == 0 && why.contains("requires its PIN"), "{why}{errors}");
 
     let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
     let phone = Baresip::start_at((demo.host(), 5080).into(), "udp", &hall, demo.sip(1).into(), 500.0);

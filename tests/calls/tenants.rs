@@ -148,7 +148,8 @@ fn an_outside_number_of_another_tenant_rings_there_and_each_has_a_record() {
     let cdr = DEMO.cdr(&ours, THEIRS);
     assert_eq!((&cdr["direction"], &cdr["status"]), (&"outbound".into(), &"answered".into()), "{cdr}");
     let is_theirs = |cdr: &Value| cdr["tenant"] == "globex" && cdr["from"] == OURS;
-    let cdrs = eventually(SOON, "the other tenant's CDR", || DEMO.items(1, "/v1/cdrs").into_iter().find(is_theirs));
+    let cdrs =
+        eventually(SOON, "the other tenant's CDR", || DEMO.items(1, "/v1/cdrs").into_iter().find(is_theirs));
     assert_eq!(
         (&cdrs["direction"], &cdrs["to"]),
         (&"inbound".into(), &theirs.number.clone().into()),
@@ -200,7 +201,7 @@ fn what_a_file_leaves_out_stays_and_prune_says_what_goes_and_waits_for_its_calls
     assert_eq!(apply(&[]), (0, "nothing to change\n".to_owned(), String::new()));
     assert!(apply(&["--prune", "--dry-run"]).1.starts_with(&gone));
     let (code, _, error) = apply(&["--prune"]);
-    assert!(code == 1 && error.contains("calls are up at what would be removed"), "{error}");
+    assert!(code == 1 && error.contains("cannot delete resources that have active calls"), "{error}");
 
     a.hang_up(&mut out);
     b.ended(&inc);

@@ -72,8 +72,8 @@ fn support_sees_at_once_why_a_phone_does_not_register() {
         let both = ["@pbx.local", &format!("{}@{}", account.number, account.domain)];
         (code == 0 && both.iter().all(|user| shown.contains(user))).then_some(shown)
     });
-    assert!(shown.contains("give the phone its tenant's domain"), "{shown}");
-    assert!(shown.contains("password is not that of the extension"), "{shown}");
+    assert!(shown.contains("to the tenant's domain"), "{shown}");
+    assert!(shown.contains("the password is wrong"), "{shown}");
     let own = DEMO.items(3, "/v1/tenants/acme/registrations/refused");
     assert!(own.iter().all(|one| one["tenant"] == "acme") && !own.is_empty(), "{own:?}");
 }

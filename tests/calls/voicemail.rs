@@ -85,7 +85,9 @@ fn a_caller_leaves_a_message_that_every_node_has() {
     });
     owner.command("sndcode", "3");
     lamp_says(&mut phone, "no", "0/0");
-    eventually(SOON, "the message is deleted", || demo.items(1, "/v1/tenants/acme/messages").is_empty().then_some(()));
+    eventually(SOON, "the message is deleted", || {
+        demo.items(1, "/v1/tenants/acme/messages").is_empty().then_some(())
+    });
 }
 
 #[test]

@@ -1,6 +1,10 @@
 //! Leases with real processes: a node that dies or hangs is declared down in time, other nodes take over its calls, and
 //! it rejoins automatically with a higher epoch.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints its measurements"
+)]
 
 use crate::support::demo::{Account, Demo, Events};
 use crate::support::phone::{Call, Phone};

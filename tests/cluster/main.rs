@@ -8,6 +8,7 @@ mod doctor;
 mod force_quorum;
 mod install;
 mod leases;
+mod manual;
 mod members;
 mod node_names;
 mod quorum;

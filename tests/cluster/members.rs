@@ -15,7 +15,7 @@ const LONG: Duration = Duration::from_secs(20);
 fn new_machine(demo: &Demo) {
     let path = demo.config_of(4);
     let (code, _, error) = demo.cli(1, &["cluster", "add", "n2"]);
-    assert!(code == 1 && error.contains("a node n2 is there already"), "{error}");
+    assert!(code == 1 && error.contains("node n2 already exists"), "{error}");
     let (_, astray, _) = demo.cli(1, &["cluster", "add", "n7"]);
     let (code, _, error) =
         demo.cli(1, &["cluster", "join", astray.trim(), "--config", &path.to_string_lossy()]);
@@ -55,7 +55,9 @@ fn the_cluster_port_speaks_tls_alone(demo: &Demo) {
     let mut answer = Vec::new();
     let _ = stream.read_to_end(&mut answer);
     assert!(answer.len() <= 7, "at most a TLS alert: {answer:?}");
-    eventually(LONG, "the plain-text peer is logged", || demo.logs().contains("does not speak TLS").then_some(()));
+    eventually(LONG, "the plain-text peer is logged", || {
+        demo.logs().contains("does not speak TLS").then_some(())
+    });
 }
 
 #[test]
@@ -86,9 +88,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     demo.restart(3);
     new_machine(&demo);
     demo.restart(4);
-    eventually(LONG, "n4 is a voter and n3 is not", || {
-        (demo.voters(1) == ["n1", "n2", "n4"]).then_some(())
-    });
+    eventually(LONG, "n4 is a voter and n3 is not", || (demo.voters(1) == ["n1", "n2", "n4"]).then_some(()));
     let (code, _, error) = demo.cli(1, &["cluster", "hash"]);
     assert_eq!(code, 0, "{error}");
     let status = demo.json(1, &["cluster", "status"]);

@@ -1,6 +1,10 @@
 //! Quorum loss: when two of three nodes die, the third promptly rejects new requests with 503 and keeps its calls. It
 //! resumes service when the others return.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints its measurements"
+)]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;

@@ -1,6 +1,10 @@
 //! Rolling replacement of all three machines while phones register and call. The new nodes have every acknowledged
 //! write, including the old nodes' CDRs.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints its measurements"
+)]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::eventually;

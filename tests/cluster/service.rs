@@ -78,7 +78,9 @@ impl Machine {
 
     #[track_caller]
     fn await_phones(&self) {
-        eventually(SOON * 2, "the node serves SIP", || self.log().contains("phones are served").then_some(()));
+        eventually(SOON * 2, "the node serves SIP", || {
+            self.log().contains("phones are served").then_some(())
+        });
     }
 }
 

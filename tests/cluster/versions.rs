@@ -36,7 +36,7 @@ fn is_back(demo: &Demo, asked: u8, node: u8) {
 
 /// Waits until doctor on `node` reports this state machine version. Returns the finding's text.
 fn in_force(demo: &Demo, node: u8, rules: u16) -> String {
-    let wanted = format!("rules {rules} are in force");
+    let wanted = format!("state machine version {rules} is active");
     eventually(LONG, &format!("at n{node}: {wanted}"), || {
         let (_, what) = demo.finding(node, node, "versions")?;
         what.contains(&wanted).then_some(what)
@@ -112,7 +112,7 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
     eventually(LONG, "n3 exits on the older release and logs why", || {
         let log = std::fs::read_to_string(demo.dir.join("n3/by-hand.log")).ok()?;
         let why = format!(
-            "apply version {NEWER} is in force, and this release follows {OLDER} at most: install a newer one"
+            "cluster has state machine version {NEWER}, but this release supports at most {OLDER}: install a newer one"
         );
         (log.contains(&why) && demo.get(3, "/healthz").is_err()).then_some(())
     });

@@ -1,7 +1,11 @@
 //! Registration avalanche: after a power cut, all phones of a town register in the same second. Tandem admits them at
 //! the Raft commit rate and defers the rest with Retry-After, and no node is declared down meanwhile.
 #![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints its measurements"
+)]
 
 use crate::support;
 use crate::support::demo::Demo;
@@ -94,7 +98,10 @@ fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing()
     assert!(once.contains(&admitted), "each phone costs one Raft entry and a refresh costs none: {admitted}");
     let deferred = counted(&demo, "tandem_register_deferred_total");
     assert!(deferred >= avalanche["deferred"].as_u64().expect("a count") as f64, "{deferred}: {report}");
-    assert!(avalanche["deferred"].as_u64() > Some(0), "no REGISTER was deferred, so there was no overload: {report}");
+    assert!(
+        avalanche["deferred"].as_u64() > Some(0),
+        "no REGISTER was deferred, so there was no overload: {report}"
+    );
 
     // On a busy machine, a few refreshes may hit a brief loss of quorum.
     assert!(report["registered"].as_u64() >= Some(PHONES as u64 * 9 / 10), "{report}");

@@ -100,7 +100,11 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
     let longer = demo.dir.join("longer").to_string_lossy().into_owned();
     let (code, _, error) = run("", good, &["restore", &longer, "--config", &elsewhere.to_string_lossy()]);
     assert!(code == 1 && error.contains("more follows its end"), "{error}");
-    assert_eq!(fs::read_dir(other.join("data")).expect("a folder").count(), 0, "a failed restore leaves no files");
+    assert_eq!(
+        fs::read_dir(other.join("data")).expect("a folder").count(),
+        0,
+        "a failed restore leaves no files"
+    );
 
     let _node = start(&config);
     let status = eventually(LONG, "the new cluster is up", || {

@@ -1,7 +1,11 @@
 //! Full, slow, failing and corrupted disks, following deploy/runbooks/disk-full.md and disk-rot.md. The full disk is a
 //! small tmpfs if the user may mount one. Otherwise, and for slow and failing disks, the test build injects the fault.
 #![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints what it used")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints what it used"
+)]
 
 use crate::support::demo::Demo;
 use crate::support::subnet;
@@ -96,7 +100,10 @@ fn a_leader_with_a_full_disk_gives_up_leadership_and_goes_on_when_there_is_room(
         Some(disk) => Filling::Real(disk.0.join("filler")),
         None => Filling::Switch,
     };
-    println!("the full disk is {}", if mounted.is_some() { "a tmpfs of 48 MiB" } else { "an injected fault" });
+    println!(
+        "the full disk is {}",
+        if mounted.is_some() { "a tmpfs of 48 MiB" } else { "an injected fault" }
+    );
     let demo = Demo::start_in(net, dir);
     lead(&demo, 2);
     filling.fill(&demo);
@@ -201,7 +208,9 @@ fn a_lost_index_is_made_again_at_the_next_start() {
         (status == 200).then_some(())
     });
     let audit = |node| demo.items(node, "/v1/audit?limit=500");
-    eventually(LONG, "both nodes return the same audit records", || (!audit(1).is_empty() && audit(1) == audit(2)).then_some(()));
+    eventually(LONG, "both nodes return the same audit records", || {
+        (!audit(1).is_empty() && audit(1) == audit(2)).then_some(())
+    });
 }
 
 #[test]

@@ -1,6 +1,10 @@
 //! SIGKILL under a load of registrations and calls. Every acknowledged write ends up on all nodes, the survivors serve
 //! again within two seconds, and killed nodes rejoin.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints its measurements"
+)]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
@@ -65,8 +69,7 @@ fn keep_calling(
     while !stop.load(Ordering::Relaxed) {
         match a.try_call(&mut b, short) {
             Ok(()) => {
-                *said_yes.calls.lock().expect("not poisoned").entry(caller.number.clone()).or_default() +=
-                    1;
+                *said_yes.calls.lock().expect("not poisoned").entry(caller.number.clone()).or_default() += 1;
             }
             Err(why) => {
                 let why = format!("n{} to n{}: {why}", nodes.0, nodes.1);
@@ -114,10 +117,7 @@ fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
     let deadline = Instant::now() + Duration::from_secs(15);
     while said_yes.counts().1 <= calls + 3 {
         let failures = said_yes.failures.lock().expect("not poisoned").clone();
-        assert!(
-            Instant::now() < deadline,
-            "calls stopped without n{node}; last failures: {failures:?}"
-        );
+        assert!(Instant::now() < deadline, "calls stopped without n{node}; last failures: {failures:?}");
         std::thread::sleep(Duration::from_millis(20));
     }
     demo.restart(node);

@@ -1,6 +1,10 @@
 //! Number ownership and registrations are linearizable, whichever node is queried and whichever dies meanwhile. The
 //! checker from `chaos` verifies the histories of clients of real nodes.
-#![allow(clippy::indexing_slicing, clippy::print_stdout, reason = "a test may panic, and prints its measurements")]
+#![allow(
+    clippy::indexing_slicing,
+    clippy::print_stdout,
+    reason = "a test may panic, and prints its measurements"
+)]
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

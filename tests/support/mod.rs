@@ -1,11 +1,7 @@
 //! Support code for the end-to-end tests: a three-node demo cluster on its own subnet, test phones in Rust, SIPp and
 //! baresip, a lossy link, and polling with a deadline.
 #![allow(dead_code, missing_docs, unreachable_pub, reason = "each test binary uses a part of it")]
-#![allow(
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "a test must panic on unexpected input"
-)]
+#![allow(clippy::panic, clippy::indexing_slicing, reason = "a test must panic on unexpected input")]
 
 pub mod baresip;
 pub mod browser;
@@ -15,6 +11,7 @@ pub mod demo;
 pub mod ivr;
 pub mod lossy_link;
 pub mod mails;
+pub mod markdown;
 pub mod namespace;
 pub mod phone;
 pub mod pjsua;

@@ -24,7 +24,9 @@ fn node_returns_during_takeover() {
     let demo = Demo::start_with(&town());
     let report = struck(&demo, (1, 1), 1, || {
         demo.signal(1, "-STOP");
-        eventually(SOON, "the takeover of n1's calls starts", || (owned(&demo, 2, 1)? < CALLS as u64).then_some(()));
+        eventually(SOON, "the takeover of n1's calls starts", || {
+            (owned(&demo, 2, 1)? < CALLS as u64).then_some(())
+        });
         demo.signal(1, "-CONT");
     });
     went_on(&demo, &report, &[1, 2, 3], 1, Duration::from_millis(3_500));

@@ -54,9 +54,8 @@ fn calls_outlive_their_node() {
     assert_eq!(report["surprises"], serde_json::json!({}), "{report}");
     let oldest = report["rtp"]["delay_ms"]["max"].as_f64().expect("a number");
     assert!(oldest < 2_500.0, "stale RTP was relayed after the freeze: {oldest} ms");
-    let lost = eventually(SOON, "n1 drops the calls that it lost", || {
-        demo.metric(1, "tandem_calls_lost_total")
-    });
+    let lost =
+        eventually(SOON, "n1 drops the calls that it lost", || demo.metric(1, "tandem_calls_lost_total"));
     assert!(lost >= CALLS as f64, "{lost}");
 
     // Only the callees' flow node dies, which does not interrupt the audio.

@@ -86,7 +86,9 @@ pub(crate) async fn serve(node: Arc<LocalNode>, service: Service) {
                     tracing::error!(%error, "cannot claim the service address; check [service] in the config");
                     said = epoch;
                 }
-                Some(Err(error)) => tracing::debug!(%error, "the announcement that SIP is served was refused"),
+                Some(Err(error)) => {
+                    tracing::debug!(%error, "the announcement that SIP is served was refused")
+                }
             }
         }
         tokio::time::sleep(AGAIN).await;

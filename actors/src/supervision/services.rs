@@ -81,10 +81,6 @@ impl Services {
 }
 
 fn count_restarts(service: &'static str, restarts: u64) {
-    metrics::describe_counter!(
-        "tandem_service_restarts_total",
-        "Restarts of a background service after a panic."
-    );
     metrics::counter!("tandem_service_restarts_total", "service" => service).increment(restarts);
 }
 

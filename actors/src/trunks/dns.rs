@@ -120,10 +120,7 @@ async fn ask(hops: Arc<Hops>, name: Wanted) {
             tracing::warn!(host = name.host, %error, "trunk DNS lookup failed; keeping the last result");
         }
         Err(_) => {
-            tracing::warn!(
-                host = name.host,
-                "trunk DNS lookup timed out; keeping the last result"
-            );
+            tracing::warn!(host = name.host, "trunk DNS lookup timed out; keeping the last result");
         }
     }
 }

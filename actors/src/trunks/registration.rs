@@ -94,7 +94,8 @@ pub(crate) async fn serve(sign_ups: Arc<SignUps>) {
         }
         let faults =
             all.iter().filter_map(|(trunk, known)| Some(format!("{trunk} {}", known.fault.as_ref()?)));
-        let todo = "inbound calls may fail: after 401, 403 or 407 check the trunk's `auth`, else ask the carrier";
+        let todo =
+            "inbound calls may fail: after 401, 403 or 407 check the trunk's `auth`, else ask the carrier";
         sign_ups.client.node.cluster.warn("registrations at carriers", faults, todo);
     }
 }

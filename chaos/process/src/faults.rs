@@ -81,7 +81,8 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
             Undo::Continue(vec![pid])
         }
         Fault::Freeze => {
-            let pids = [world.guard(node), world.worker(node)].map(|pid| pid.context("the node is not running"));
+            let pids =
+                [world.guard(node), world.worker(node)].map(|pid| pid.context("the node is not running"));
             let pids = pids.into_iter().collect::<anyhow::Result<Vec<u32>>>()?;
             pids.iter().try_for_each(|pid| signal(*pid, Signal::STOP))?;
             Undo::Continue(pids)

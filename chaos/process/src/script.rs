@@ -414,7 +414,10 @@ fn check_bounds(bounds: &Bounds, script: &Script) -> Result<(), String> {
         return Err(format!("{name} must be at most {limit}: no run could exceed {value}"));
     }
     if bounds.calls_lost > 0 && bounds.calls_lost >= standing {
-        return Err(format!("calls_lost must be below {standing} (all long calls), not {}", bounds.calls_lost));
+        return Err(format!(
+            "calls_lost must be below {standing} (all long calls), not {}",
+            bounds.calls_lost
+        ));
     }
     Ok(())
 }

@@ -72,7 +72,10 @@ impl World {
         let config = world.config(0).to_string_lossy().into_owned();
         let made = world.cli(0, &["cluster", "init", "--config", &config, "-o", "json"])?;
         let made: Value = serde_json::from_slice(&made.stdout).context("invalid JSON from `cluster init`")?;
-        made.get("admin_token").and_then(Value::as_str).context("no admin token")?.clone_into(&mut world.token);
+        made.get("admin_token")
+            .and_then(Value::as_str)
+            .context("no admin token")?
+            .clone_into(&mut world.token);
         world.start(0)?;
         for index in 1..3 {
             world.join(index, 0)?;

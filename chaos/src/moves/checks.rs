@@ -83,9 +83,7 @@ impl Sim {
             match witness.cdrs.get(call).map(Vec::as_slice) {
                 Some([answered]) if *answered || !talked => {}
                 other => {
-                    return Err(format!(
-                        "call {call} (connected: {talked}) has the CDRs {other:?}"
-                    ));
+                    return Err(format!("call {call} (connected: {talked}) has the CDRs {other:?}"));
                 }
             }
         }

@@ -143,10 +143,7 @@ impl Witness {
             && by_way_of == packet.by
             && epoch_of_cseq(*last) > epoch_of_cseq(number)
         {
-            return Err(format!(
-                "at {now_ms} ms CSeq {number} comes after {last} in {}",
-                message.call_id()
-            ));
+            return Err(format!("at {now_ms} ms CSeq {number} comes after {last} in {}", message.call_id()));
         }
         asked.insert(number, message.clone());
         Ok(())

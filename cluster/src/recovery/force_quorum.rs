@@ -165,8 +165,9 @@ impl Rescue {
             }
             applied = Some(entry.log_id);
         }
-        let last =
-            applied.ok_or_else(|| StartError::Damaged("the Raft log is empty: there is no state to recover".into()))?;
+        let last = applied.ok_or_else(|| {
+            StartError::Damaged("the Raft log is empty: there is no state to recover".into())
+        })?;
         Ok(Rescue { identity, state, membership, last, made, log, _lock: lock })
     }
 

@@ -365,7 +365,11 @@ mod tests {
         assert_eq!(asked_at_3(None, served(900)), Some(NodeId(1)));
         assert_eq!(asked_at_3(None, served(0)), None, "the follower has no lease");
         assert_eq!(asked_at_3(None, None), None, "the local lease does not count");
-        assert_eq!(asked_at_3(pong(RaftRole::Follower, 5, None), served(900)), None, "node 1 is not the leader");
+        assert_eq!(
+            asked_at_3(pong(RaftRole::Follower, 5, None), served(900)),
+            None,
+            "node 1 is not the leader"
+        );
     }
 
     #[test]

@@ -71,9 +71,7 @@ fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, what: T) -> syn::Res
 fn in_order<T>(mut all: Vec<Numbered<T>>, at: impl ToTokens) -> syn::Result<Vec<Numbered<T>>> {
     all.sort_by_key(|one| one.number);
     match all.iter().zip(all.iter().skip(1)).find(|(one, next)| one.number == next.number) {
-        Some((twice, _)) => {
-            Err(Error::new_spanned(at, format!("the number {} is used twice", twice.number)))
-        }
+        Some((twice, _)) => Err(Error::new_spanned(at, format!("the number {} is used twice", twice.number))),
         None => Ok(all),
     }
 }

@@ -148,6 +148,9 @@ mod tests {
         assert_eq!(used.len(), 2);
         assert!(!take(&mut used, 5, "a", 1), "forgotten");
         assert!(!take(&mut used, 5, "d", 1), "as old as the evicted nonce");
-        assert!(take(&mut used, 6, "b", 2) && take(&mut used, 8, "e", 1), "a tracked nonce and a newer one are accepted");
+        assert!(
+            take(&mut used, 6, "b", 2) && take(&mut used, 8, "e", 1),
+            "a tracked nonce and a newer one are accepted"
+        );
     }
 }

@@ -160,7 +160,10 @@ mod tests {
         let sdp = Sdp::parse(&opened(&said)).unwrap();
         assert!(sdp.audio().unwrap().is_browsers());
         let bare = OFFER.replace("a=fingerprint:sha-256 0A:0B\r\n", "");
-        assert!(opened(&bare).contains("UDP/TLS/RTP/SAVPF"), "an offer without a fingerprint is not converted");
+        assert!(
+            opened(&bare).contains("UDP/TLS/RTP/SAVPF"),
+            "an offer without a fingerprint is not converted"
+        );
     }
 
     #[test]

@@ -28,21 +28,11 @@ pub enum Output<P> {
         bytes: Bytes,
     },
     /// A new request. Respond with [`Table::respond`].
-    Request {
-        key: ServerKey,
-        message: Message,
-        peer: P,
-    },
+    Request { key: ServerKey, message: Message, peer: P },
     /// A response to one of our requests. Every 2xx to an INVITE is delivered, including retransmissions (RFC 6026).
-    Response {
-        key: ClientKey,
-        message: Message,
-    },
+    Response { key: ClientKey, message: Message },
     /// An ACK for a 2xx, which no transaction absorbs.
-    Ack {
-        message: Message,
-        peer: P,
-    },
+    Ack { message: Message, peer: P },
     /// The peer cancels an INVITE that has no final response yet. The CANCEL has already got its 200; respond to the
     /// INVITE with 487.
     Cancel {
@@ -57,16 +47,10 @@ pub enum Output<P> {
         key: Key,
     },
     /// The peer can't be reached.
-    TransportError {
-        key: Key,
-        peer: P,
-    },
+    TransportError { key: Key, peer: P },
     /// A response that matches no transaction: late, forged, or meant for a failed node. Handle a 2xx to the INVITE of
     /// a call that was taken over, and drop the rest.
-    Stray {
-        message: Message,
-        peer: P,
-    },
+    Stray { message: Message, peer: P },
 }
 
 /// The maximum numbers of transactions.

@@ -31,21 +31,11 @@ pub enum Input {
         flow: Flow,
     },
     /// An ACK for a 2xx (section 13.2.2.4), which has no transaction.
-    Acknowledged {
-        leg: LegId,
-        message: Message,
-    },
+    Acknowledged { leg: LegId, message: Message },
     /// A response to one of our requests, including a retransmitted 2xx to INVITE (RFC 6026).
-    Response {
-        leg: LegId,
-        message: Message,
-    },
+    Response { leg: LegId, message: Message },
     /// One of our requests got no final response (section 8.1.3.1).
-    Unanswered {
-        leg: LegId,
-        method: Method,
-        cseq: u32,
-    },
+    Unanswered { leg: LegId, method: Method, cseq: u32 },
     /// The outcome of a proposal.
     Proposed {
         what: Proposal,
@@ -83,10 +73,7 @@ pub enum Input {
         since_ms: u64,
     },
     /// A WebRTC client has completed the DTLS handshake.
-    Handshake {
-        end: EndId,
-        handshake: Handshake,
-    },
+    Handshake { end: EndId, handshake: Handshake },
     /// The webhook response for [`Chore::Question`].
     ServerAnswered {
         /// The request's sequence number.
@@ -106,9 +93,7 @@ pub enum Input {
     /// A supervisor monitors the call; `None` when monitoring ends.
     Heard(Option<Heard>),
     /// The caller's conference is hosted at the given node.
-    Meet {
-        at: NodeId,
-    },
+    Meet { at: NodeId },
     /// The media statistics that [`Chore::CloseMedia`] requested.
     MediaFigures(Quality),
     /// An operator, a tenant administrator or the node ends the call.
@@ -117,13 +102,9 @@ pub enum Input {
     /// another node.
     Lost,
     /// The node holds a lease of this epoch. Requests sent under an earlier lease will get no response.
-    Leased {
-        epoch: NodeEpoch,
-    },
+    Leased { epoch: NodeEpoch },
     /// Hand the call over to another node.
-    Move {
-        to: NodeId,
-    },
+    Move { to: NodeId },
     /// The node that held a leg's flow is down.
     FlowLost {
         leg: LegId,
@@ -131,10 +112,7 @@ pub enum Input {
         ways: Vec<Way>,
     },
     /// A leg's phone is reachable by a new path, after a takeover or the loss of its flow.
-    Reachable {
-        leg: LegId,
-        way: Way,
-    },
+    Reachable { leg: LegId, way: Way },
     /// Makes the call panic, for fault injection in test builds.
     #[cfg(feature = "faults")]
     Fault,
@@ -179,10 +157,7 @@ pub enum Output {
 #[derive(Debug, Clone, PartialEq)]
 pub enum Chore {
     /// Send a message without a transaction, such as the ACK for a 2xx.
-    Send {
-        message: Message,
-        flow: Flow,
-    },
+    Send { message: Message, flow: Flow },
     /// Propose a command to the Raft log, and reply with [`Input::Proposed`].
     Propose {
         /// Returned with the outcome.

@@ -103,14 +103,25 @@ pub struct Leg {
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Stage {
     /// The peer's INVITE has no final response yet.
-    Invited { key: ServerKey, invite: Message },
+    Invited {
+        key: ServerKey,
+        invite: Message,
+    },
     /// Our INVITE has no final response yet. CANCEL may be sent only after a provisional response (section 9.1).
-    Inviting { invite: Message, provisional: bool, cancel: Option<Cause> },
+    Inviting {
+        invite: Message,
+        provisional: bool,
+        cancel: Option<Cause>,
+    },
     /// We sent CANCEL, and wait for the INVITE's final response, which may be a 2xx that crossed it.
-    Cancelling { cause: Cause },
+    Cancelling {
+        cause: Cause,
+    },
     Confirmed,
     /// BYE will be sent once the ACK for our 2xx arrives (section 15).
-    Leaving { cause: Cause },
+    Leaving {
+        cause: Cause,
+    },
     Over,
 }
 

@@ -106,20 +106,13 @@ impl fmt::Debug for DialogId {
 #[derive(Debug, Clone)]
 pub enum Event {
     /// An in-dialog request arrived (RFC 3261 section 12.2.2).
-    Request {
-        key: ServerKey,
-        message: Message,
-        flow: Flow,
-    },
+    Request { key: ServerKey, message: Message, flow: Flow },
     /// The ACK to a 2xx arrived (section 13.2.2.4). It has no transaction.
     Acknowledged(Message),
     /// A response to one of our requests. Every retransmission of a 2xx to INVITE is delivered (RFC 6026).
     Response(Message),
     /// One of our requests got no final response (section 8.1.3.1).
-    Unanswered {
-        method: Method,
-        cseq: u32,
-    },
+    Unanswered { method: Method, cseq: u32 },
     /// The peer cancelled the initial INVITE (section 9.2). The endpoint has already responded to the CANCEL.
     Cancelled,
     /// The connection that carried the initial INVITE closed before the final response.

@@ -128,7 +128,11 @@ mod tests {
         let open =
             |moderates| Door::Open { moderates, is_first: true, is_muted: false, chimes: true, names: false };
         assert_eq!(knock(&state, None, ""), Door::Asks { is_wrong: false });
-        assert_eq!(knock(&state, None, "9999"), Door::Asks { is_wrong: false }, "the digits may be the start of the longer PIN");
+        assert_eq!(
+            knock(&state, None, "9999"),
+            Door::Asks { is_wrong: false },
+            "the digits may be the start of the longer PIN"
+        );
         assert_eq!(knock(&state, None, "999999"), Door::Asks { is_wrong: true });
         assert_eq!(knock(&state, None, "4711"), open(false));
         assert_eq!(knock(&state, None, "081500"), open(true));
@@ -143,7 +147,11 @@ mod tests {
             fixture::apply(&mut state, 2_000, wrong);
         }
         assert_eq!([knock(&state, None, "4711"), knock(&state, None, "081500")], [Door::Locked; 2]);
-        assert_eq!(knock(&state, Some("102"), "4711"), open(false), "PSTN callers cannot lock extensions out");
+        assert_eq!(
+            knock(&state, Some("102"), "4711"),
+            open(false),
+            "PSTN callers cannot lock extensions out"
+        );
         state.time = state.time.plus_ms(31 * 60_000);
         assert_eq!(knock(&state, None, "4711"), open(false));
     }

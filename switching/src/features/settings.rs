@@ -197,7 +197,10 @@ mod tests {
         let wake_up = |time: &str| Setting::WakeUp(time.to_owned());
         assert_eq!(dial(wake_up("07:30")).0, "switched-on");
         assert_eq!(dial(wake_up("")).0, "switched-off");
-        assert!(set(&node.known(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(), "no wake-up call is set");
+        assert!(
+            set(&node.known(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(),
+            "no wake-up call is set"
+        );
         assert!(
             set(&node.known(&state, 1_000), TenantId(1), "101", &forward("999")).is_none(),
             "the destination does not exist"

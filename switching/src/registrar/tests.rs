@@ -250,7 +250,9 @@ fn what_does_not_answer_makes_room_and_then_what_was_not_heard_for_longest() {
     }
     let crowd_of = |headers: &[&str]| {
         let request = register("101", "acme.example", 2, headers);
-        let Plan::Changes(changes) = planned(&state, 3_000, &request) else { panic!("the REGISTER was refused") };
+        let Plan::Changes(changes) = planned(&state, 3_000, &request) else {
+            panic!("the REGISTER was refused")
+        };
         crowd(&state, &Bounds::default(), &user(1, "101"), &changes)
     };
     let found = crowd_of(&[&contact(11)]).unwrap();

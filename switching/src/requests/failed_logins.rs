@@ -256,7 +256,10 @@ mod tests {
             guesses.wrong(1_000, at(9, "x"));
         }
         assert!(is_dropped(&guesses, &state, 1_000, at(9, "x")));
-        assert!(!is_dropped(&guesses, &state, 1_000, at(spec.flow.remote.port(), "x")), "recognised by its port");
+        assert!(
+            !is_dropped(&guesses, &state, 1_000, at(spec.flow.remote.port(), "x")),
+            "recognised by its port"
+        );
         assert!(!is_dropped(&guesses, &state, 1_000, at(9, &spec.call_id)), "recognised by its Call-ID");
     }
 

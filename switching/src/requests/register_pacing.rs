@@ -56,9 +56,7 @@ pub enum Verdict {
     /// There is room. After [`RegisterPacer::acquire`], the request holds a slot until [`RegisterPacer::release`].
     Taken,
     /// The phone must retry later.
-    Deferred {
-        retry_after_s: u64,
-    },
+    Deferred { retry_after_s: u64 },
 }
 
 /// Admits or defers registrations. All times are on the steady clock.

@@ -121,10 +121,14 @@ fn own(known: &Known<'_>, tenant: TenantId, dialled: &str) -> String {
     match (is_known, has_rules) {
         (true, _) => format!("{dialled} is one of the tenant's own numbers"),
         (false, true) => {
-            format!("{dialled} is not one of the tenant's numbers, and dial_rules do not make it an external number")
+            format!(
+                "{dialled} is not one of the tenant's numbers, and dial_rules do not make it an external number"
+            )
         }
         (false, false) => {
-            format!("{dialled} is not one of the tenant's numbers; without dial_rules, external numbers need a +")
+            format!(
+                "{dialled} is not one of the tenant's numbers; without dial_rules, external numbers need a +"
+            )
         }
     }
 }
@@ -182,8 +186,9 @@ fn reached(
 /// Explains a call flow's target that rings no phone directly. `None` if it does ring one.
 fn rings_nobody(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, number: &str) -> Option<String> {
     match decide(known, tenant, caller, number) {
-        Ok(Route { to, place, .. }) => place
-            .map(|_| format!("{number} routes to {}; explain a call to {number} for details", to.name)),
+        Ok(Route { to, place, .. }) => {
+            place.map(|_| format!("{number} routes to {}; explain a call to {number} for details", to.name))
+        }
         Err(cause) => Some(format!("a call to {number} is refused: {}", refusal::answer_for(cause).metric)),
     }
 }
@@ -196,7 +201,8 @@ fn tell_money(
     number: &str,
 ) {
     if !rating::may_call(known, tenant, from, number) {
-        steps.push(("extension", format!("the `allow` setting of {from} does not include this number class")));
+        steps
+            .push(("extension", format!("the `allow` setting of {from} does not include this number class")));
     }
     let Some((config, terms)) =
         known.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
@@ -237,14 +243,16 @@ fn tell_money(
     if let Some(by) = known.view.reseller(tenant) {
         steps.push((
             "reseller",
-            format!("reseller {} is also charged, and has {} available", config.reseller, known.view.left(by, WHOLE_TENANT)),
+            format!(
+                "reseller {} is also charged, and has {} available",
+                config.reseller,
+                known.view.left(by, WHOLE_TENANT)
+            ),
         ));
     }
     let left = known.view.left(tenant, from);
     steps.push(match known.view.capped(tenant) {
-        Some(cap) if cap <= left => {
-            ("cap", format!("{left} available, limited by the provider's spend cap"))
-        }
+        Some(cap) if cap <= left => ("cap", format!("{left} available, limited by the provider's spend cap")),
         _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
     });
 }

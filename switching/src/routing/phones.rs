@@ -216,7 +216,11 @@ mod tests {
         assert_eq!(contacts(&targets), ["sip:b@192.0.2.2"], "all nodes are down");
         assert_eq!((&targets[0].flow, targets[0].sent_by.as_str()), (&expected, "127.0.0.9:5060"));
         let six = Here { udp: vec!["[::1]:5060".parse().unwrap()], ..here() };
-        assert_eq!(registered(&state, &six, TenantId(1), "101"), [], "no socket of the phone's address family");
+        assert_eq!(
+            registered(&state, &six, TenantId(1), "101"),
+            [],
+            "no socket of the phone's address family"
+        );
     }
 
     #[test]

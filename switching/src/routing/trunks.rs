@@ -173,7 +173,9 @@ pub fn trouble(known: &Known<'_>, trunk: &Trunk) -> Option<&'static str> {
     if hops.is_empty() {
         return Some("cannot be resolved in DNS");
     }
-    hops.iter().all(|(_, hop)| known.around.is_avoided(hop.address)).then_some("recently failed to accept a call")
+    hops.iter()
+        .all(|(_, hop)| known.around.is_avoided(hop.address))
+        .then_some("recently failed to accept a call")
 }
 
 fn targets(

@@ -76,7 +76,10 @@ mod tests {
     #[test]
     fn a_top_up_that_is_lost_or_counts_twice_is_found() {
         let lost = broken(|history| history.end[0].ledger[1]["reason"] = "another".into());
-        assert!(lost.contains("client 0, round 0, requested at 1.000 s, returned 1010001 millionths"), "{lost}");
+        assert!(
+            lost.contains("client 0, round 0, requested at 1.000 s, returned 1010001 millionths"),
+            "{lost}"
+        );
         let twice = broken(|history| history.end[0].ledger[0]["reason"] = "client 0, round 0".into());
         assert!(twice.contains("is in the ledger 2 times"), "{twice}");
     }

@@ -14,11 +14,7 @@ pub(super) fn judge(history: &History) -> Judgement {
             Some(at) if at - fault.until_ms <= within => slowest = slowest.max(at - fault.until_ms),
             Some(at) => {
                 let after = at - fault.until_ms;
-                judgement.broken.push(format!(
-                    "n{} was up {after} ms after {} ended",
-                    node + 1,
-                    fault.what
-                ));
+                judgement.broken.push(format!("n{} was up {after} ms after {} ended", node + 1, fault.what));
             }
             None => judgement.broken.push(format!("n{} was never up again after {}", node + 1, fault.what)),
         }

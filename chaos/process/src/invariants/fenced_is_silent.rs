@@ -33,8 +33,7 @@ pub(super) fn judge(history: &History) -> Judgement {
             }
         }
     }
-    judgement.figures =
-        format!("{} fenced intervals, {allowed} allowed messages", judgement.looked_at);
+    judgement.figures = format!("{} fenced intervals, {allowed} allowed messages", judgement.looked_at);
     judgement
 }
 

@@ -53,7 +53,10 @@ fn a_fault_without_what_it_needs_or_with_what_it_does_not_take_is_refused() {
 fn a_fault_whose_parts_do_not_fit_is_refused() {
     let fault = |to: &str| refused("kill-worker, node: owner", to);
     assert_eq!(fault("link, node: n1"), (6, "Link needs delay_ms, loss_percent or rate_kbit".to_owned()));
-    assert_eq!(fault("link, node: n1, loss_percent: 101"), (6, "Link needs a loss_percent of at most 100".to_owned()));
+    assert_eq!(
+        fault("link, node: n1, loss_percent: 101"),
+        (6, "Link needs a loss_percent of at most 100".to_owned())
+    );
     for target in ["leader", "follower", "owner"] {
         let found = fault(&format!("restored-directory, node: {target}"));
         assert_eq!(found, (6, "RestoredDirectory takes n1, n2 or n3".to_owned()));
@@ -82,10 +85,7 @@ fn a_script_that_judges_nothing_is_refused() {
 fn bounds_that_nothing_exceeds_are_refused() {
     let bound = |to: &str| refused("audio_gap_ms: 1500", to);
     let (line, why) = bound("audio_gap_ms: 20001");
-    assert_eq!(
-        (line, why.as_str()),
-        (8, "audio_gap_ms must be at most 20000: no run could exceed 20001")
-    );
+    assert_eq!((line, why.as_str()), (8, "audio_gap_ms must be at most 20000: no run could exceed 20001"));
     for odd in ["audio_gap_p99_ms", "service_gap_ms", "back_s", "billed_off_s", "memory_growth_mb"] {
         let (line, why) = bound(&format!("{odd}: 700000"));
         assert!(line == 8 && why.starts_with(odd), "{line} {why}");

@@ -90,7 +90,8 @@ impl Bench {
                 let invite = self.phones[0].clone().try_request("INVITE", &Words::default()).unwrap();
                 let targets = self.setup(invite.clone(), ServerKey::of(&invite), 1).targets;
                 let line = words.contains(&"paid").then(paid_line);
-                let mut phone = targets.into_iter().find(|target| target.leg == leg).expect("the phone is a target");
+                let mut phone =
+                    targets.into_iter().find(|target| target.leg == leg).expect("the phone is a target");
                 phone.target.line = line;
                 phones.push(phone);
             }

@@ -75,13 +75,13 @@ macro_rules! named {
 }
 
 named! {
-    a_carrier_that_fails_is_followed_by_the_next,
-    a_carrier_that_serves_us_not,
+    carrier_failover_on_503,
+    carrier_failover_on_403,
     network_blocked,
-    carrier_wants_a_proof,
-    carrier_refuses_the_proof,
-    carrier_tries_for_ever,
-    carrier_wakes_up_late,
+    carrier_challenges,
+    carrier_rejects_credentials,
+    carrier_stalls_after_100,
+    carrier_responds_after_failover,
     bye_while_moving,
     move_outcome_unknown,
     second_takeover,
@@ -90,16 +90,16 @@ named! {
     takeover_cseq_monotonic,
     takeover_early_call,
     takeover_flow_node_dies,
-    takeover_flow_node_dies_while_asked,
-    takeover_flow_that_rings,
+    takeover_flow_node_dies_mid_request,
+    takeover_call_flow_ringing,
     takeover_held_call,
-    takeover_held_call_unheard,
+    takeover_held_call_unreachable,
     takeover_keeps_transport,
     takeover_menu,
-    takeover_never_worsens,
+    takeover_caller_unreachable,
     takeover_route_set_order,
     takeover_sdp_version_rises,
-    timers_fire_once,
+    takeover_max_duration,
 }
 
 #[test]

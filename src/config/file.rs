@@ -1,0 +1,225 @@
+//! The syntax of `tandem.toml`. The doc comments of the tables and keys become docs/reference/configuration.md: a key's
+//! comment ends with its type and default.
+
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+
+use serde::Deserialize;
+use tandem_state::is_node_name;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct File {
+    pub(super) node: NodeTable,
+    #[serde(default)]
+    pub(super) cluster: ClusterTable,
+    #[serde(default)]
+    pub(super) sip: SipTable,
+    #[serde(default)]
+    pub(super) rtp: RtpTable,
+    #[serde(default)]
+    pub(super) api: ApiTable,
+    pub(super) tls: Option<TlsTable>,
+    pub(super) service: Option<ServiceTable>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NodeTable {
+    /// The node's name, unique in the cluster: 1 to 63 of `a-z`, `0-9` and `-`. Type: string. Default: required.
+    pub(super) name: Name,
+    /// The data centre, with the same syntax. Takeover prefers nodes of the same site. Type: string.
+    /// Default: `"default"`.
+    #[serde(default = "Name::default_site")]
+    pub(super) site: Name,
+    /// The data directory. Type: path. Default: `"data"`.
+    #[serde(default = "default_data")]
+    pub(super) data: PathBuf,
+}
+
+/// Lengthen `lease_ms` on all nodes if a disk flush can take 250 ms or more: allow 15 times the slowest flush. A
+/// shorter lease runs out during an election, and the nodes refuse calls until it is renewed. The price is a longer
+/// silence when a node hangs or is cut off, because its calls move only after its lease has ended.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct ClusterTable {
+    /// The address that other nodes dial. It cannot be `0.0.0.0` or `::`. Type: socket address.
+    /// Default: `"127.0.0.1:7400"`.
+    pub(super) listen: SocketAddr,
+    /// How long the node may act without a renewal of its lease. Type: integer, 1800 to 15000. Default: `1800`.
+    pub(super) lease_ms: Option<u64>,
+}
+
+/// At least one list must have an entry. Each list has its own default, so write `tcp = []` to turn TCP off.
+///
+/// The *first SIP address* is the first entry of `udp`, or else of `tcp`, or else of `tls`. `advertise` defaults to the
+/// first service address, or else the first SIP address. It is required if that address is `0.0.0.0` or `::`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct SipTable {
+    /// UDP listeners. Type: list of socket addresses. Default: `["127.0.0.1:5060"]`.
+    pub(super) udp: Vec<SocketAddr>,
+    /// TCP listeners. Type: list of socket addresses. Default: `["127.0.0.1:5060"]`.
+    pub(super) tcp: Vec<SocketAddr>,
+    /// TLS listeners. Type: list of socket addresses. Default: `[]`.
+    pub(super) tls: Vec<SocketAddr>,
+    /// The host by which phones reach this node, without a port. Type: host name or IP address. Default: see below.
+    pub(super) advertise: Option<Host>,
+}
+
+/// `advertise` defaults to `sip.advertise` if that is an IP address and there is no `[service]`. Otherwise it defaults
+/// to `listen`, and is required if `listen` is `0.0.0.0` or `::`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct RtpTable {
+    /// The address that media sockets bind to. Type: IP address. Default: the first SIP address.
+    pub(super) listen: Option<IpAddr>,
+    /// The address in SDP. Set it when the node is behind 1:1 NAT. Type: IP address. Default: see below.
+    pub(super) advertise: Option<IpAddr>,
+    /// The inclusive UDP port range: at least 4 ports, from 1024 up. Type: string. Default: `"20000-29999"`.
+    pub(super) ports: Ports,
+    /// The RTP timeout: an answered call without any media ends after this time. Type: integer, seconds. Default: `60`.
+    pub(super) no_media_s: u32,
+}
+
+/// Other nodes and provisioned phones are given `http://` and this address. With `[tls]`, or if the address is
+/// `0.0.0.0` or `::`, the URL uses `sip.advertise` as its host.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct ApiTable {
+    /// The address of the HTTP API, console, SIP over WebSocket, provisioning and metrics. Type: socket address.
+    /// Default: `"127.0.0.1:8080"`.
+    pub(super) listen: SocketAddr,
+}
+
+/// This table is optional. With it, the API speaks HTTPS and SIP TLS listeners present this certificate. See
+/// [TLS](../guide/install.md#tls).
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TlsTable {
+    /// The PEM certificate with its chain. It must name `sip.advertise`. Type: path. Default: required.
+    pub(super) certificate: PathBuf,
+    /// The PEM private key. Type: path. Default: required.
+    pub(super) key: PathBuf,
+}
+
+/// This table is optional. It defines floating SIP addresses; see
+/// [service addresses](../guide/install.md#service-addresses).
+///
+/// Set exactly one of `interface` and `command`. With `[service]`, the SIP listeners cannot use `0.0.0.0` or `::`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ServiceTable {
+    /// One to eight addresses, different from those of the SIP listeners. Type: list of IP addresses.
+    /// Default: required.
+    pub(super) addresses: Vec<IpAddr>,
+    /// The network interface to which Tandem adds the addresses. Type: string. Default: none.
+    pub(super) interface: Option<String>,
+    /// A program that moves an address, run with `take ADDRESS` or `leave ADDRESS`. Type: path. Default: none.
+    pub(super) command: Option<PathBuf>,
+}
+
+/// An inclusive range of UDP ports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct Ports {
+    pub(crate) first: u16,
+    pub(crate) last: u16,
+}
+
+/// The name of a node or site.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Name(pub(super) String);
+
+/// A host name or address, without a port.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct Host(pub(super) String);
+
+fn default_data() -> PathBuf {
+    PathBuf::from("data")
+}
+
+fn local(port: u16) -> SocketAddr {
+    ([127, 0, 0, 1], port).into()
+}
+
+impl Default for ClusterTable {
+    fn default() -> Self {
+        ClusterTable { listen: local(7400), lease_ms: None }
+    }
+}
+
+impl Default for SipTable {
+    fn default() -> Self {
+        SipTable { udp: vec![local(5060)], tcp: vec![local(5060)], tls: Vec::new(), advertise: None }
+    }
+}
+
+impl Default for RtpTable {
+    fn default() -> Self {
+        RtpTable {
+            listen: None,
+            advertise: None,
+            ports: Ports { first: 20_000, last: 29_999 },
+            no_media_s: 60,
+        }
+    }
+}
+
+impl Default for ApiTable {
+    fn default() -> Self {
+        ApiTable { listen: local(8080) }
+    }
+}
+
+impl Name {
+    fn default_site() -> Name {
+        Name("default".to_owned())
+    }
+}
+
+impl TryFrom<String> for Name {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Name, String> {
+        if is_node_name(&text) {
+            Ok(Name(text))
+        } else {
+            Err("a name has 1 to 63 of a-z, 0-9 and -".to_owned())
+        }
+    }
+}
+
+impl TryFrom<String> for Host {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Host, String> {
+        let plain = |b: u8| b.is_ascii_alphanumeric() || b == b'-' || b == b'.';
+        let host = (1..=253).contains(&text.len()) && text.bytes().all(plain);
+        let unspecified = text.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified());
+        match (unspecified, host || text.parse::<IpAddr>().is_ok()) {
+            (false, true) => Ok(Host(text)),
+            (true, _) => Err("phones can't reach that address: give the node's public address".to_owned()),
+            (false, false) => Err("give a host name or an address, without a port".to_owned()),
+        }
+    }
+}
+
+impl TryFrom<String> for Ports {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Ports, String> {
+        let bounds = text.split_once('-').and_then(|(first, last)| {
+            Some((first.trim().parse::<u16>().ok()?, last.trim().parse::<u16>().ok()?))
+        });
+        match bounds {
+            Some((first, last)) if first >= 1024 && last > first && last - first >= 3 => {
+                Ok(Ports { first, last })
+            }
+            Some(_) => Err("the range must begin at 1024 or above and hold at least 4 ports".to_owned()),
+            None => Err("give a range of ports such as \"20000-29999\"".to_owned()),
+        }
+    }
+}

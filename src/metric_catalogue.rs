@@ -1,0 +1,547 @@
+//! The type, labels and help text of every Prometheus metric. `/metrics` and docs/reference/metrics.md take them from
+//! here, and `tests/surface.rs` fails if the code has a metric or label that is missing.
+
+use metrics::{describe_counter, describe_gauge, describe_histogram};
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Kind {
+    Counter,
+    Gauge,
+    Histogram,
+}
+
+pub(crate) struct Metric {
+    pub(crate) name: &'static str,
+    pub(crate) kind: Kind,
+    #[cfg_attr(not(test), expect(dead_code, reason = "only the reference lists the labels"))]
+    pub(crate) labels: &'static [&'static str],
+    pub(crate) help: &'static str,
+}
+
+impl Metric {
+    const fn by(self, labels: &'static [&'static str]) -> Metric {
+        Metric { labels, ..self }
+    }
+}
+
+const fn counter(name: &'static str, help: &'static str) -> Metric {
+    Metric { name, kind: Kind::Counter, labels: &[], help }
+}
+
+const fn gauge(name: &'static str, help: &'static str) -> Metric {
+    Metric { name, kind: Kind::Gauge, labels: &[], help }
+}
+
+const fn histogram(name: &'static str, help: &'static str) -> Metric {
+    Metric { name, kind: Kind::Histogram, labels: &[], help }
+}
+
+/// Gives the installed recorder the help texts.
+pub(crate) fn describe() {
+    for metric in GROUPS.iter().flat_map(|(_, metrics)| *metrics) {
+        match metric.kind {
+            Kind::Counter => describe_counter!(metric.name, metric.help),
+            Kind::Gauge => describe_gauge!(metric.name, metric.help),
+            Kind::Histogram => describe_histogram!(metric.name, metric.help),
+        }
+    }
+}
+
+/// The metrics by subject.
+pub(crate) const GROUPS: &[(&str, &[Metric])] = &[
+    ("Calls", CALLS),
+    ("Failover", FAILOVER),
+    ("Registration and authentication", REGISTRATION),
+    ("SIP", SIP),
+    ("RTP", RTP),
+    ("Trunks and billing", TRUNKS),
+    ("Raft", RAFT),
+    ("Storage", STORAGE),
+    ("Nodes and leases", NODES),
+    ("HTTP API", API),
+    ("Actors and jobs", ACTORS),
+];
+
+const CALLS: &[Metric] = &[
+    gauge("tandem_calls_active", "Calls that this node is handling."),
+    gauge("tandem_node_calls", "Calls that this node owns according to the replicated state."),
+    gauge(
+        "tandem_state_calls",
+        "Active calls in the whole cluster. Every node reports the same calls, so do not sum this across \
+         nodes.",
+    ),
+    counter(
+        "tandem_calls_total",
+        "INVITEs that this node rejected before it created a call, by hangup cause, such as \
+         `unknown_number` or `limit_reached`. Calls that were set up are not counted.",
+    )
+    .by(&["result"]),
+    counter(
+        "tandem_faxes_total",
+        "Fax transmissions that ended, sent or received. `result` is `ok` or `failed`.",
+    )
+    .by(&["result"]),
+    histogram(
+        "tandem_flow_http_seconds",
+        "Duration in seconds of a call flow's HTTP request (webhook), including requests that failed.",
+    ),
+    counter("tandem_flow_http_failed_total", "HTTP requests (webhooks) of call flows that failed."),
+    counter(
+        "tandem_recordings_lost_seconds_total",
+        "Seconds of recorded audio that this node could not write because its disk was full, too slow or \
+         failing.",
+    ),
+];
+
+const FAILOVER: &[Metric] = &[
+    counter(
+        "tandem_calls_taken_over_total",
+        "Calls that this node took over from a failed or draining node.",
+    ),
+    counter(
+        "tandem_calls_not_taken_over_total",
+        "Calls that were assigned to this node for takeover, but that it had to end, for example for lack \
+         of RTP ports.",
+    ),
+    counter(
+        "tandem_calls_handed_over_total",
+        "Calls that this node handed over to another node in a planned move, such as a drain.",
+    ),
+    counter(
+        "tandem_calls_lost_total",
+        "Calls that this node dropped because the cluster ended or reassigned them without it, for example \
+         after its lease expired.",
+    ),
+    histogram(
+        "tandem_takeover_seconds",
+        "Seconds from the takeover of a call until the re-INVITEs on all its legs completed.",
+    ),
+    histogram(
+        "tandem_takeover_audio_seconds",
+        "Seconds from the takeover of a call until this node had received RTP from every party. A call with \
+         a party that sends no RTP, as on hold, is not measured.",
+    ),
+    counter(
+        "tandem_takeover_reoffers_total",
+        "Parties that sent no RTP for 2.5 s after a takeover, and got another re-INVITE.",
+    ),
+    counter(
+        "tandem_takeover_untold_total",
+        "Calls with a leg whose re-INVITE had still not completed about a minute after the takeover.",
+    ),
+];
+
+const REGISTRATION: &[Metric] = &[
+    gauge(
+        "tandem_registrations_active",
+        "Registrations that this node is handling: those whose connection or UDP flow it holds.",
+    ),
+    gauge(
+        "tandem_node_registrations",
+        "Registrations whose connection or UDP flow this node holds according to the replicated state.",
+    ),
+    gauge(
+        "tandem_state_registrations",
+        "Registrations in the whole cluster. Every node reports the same ones, so do not sum this across \
+         nodes.",
+    ),
+    counter(
+        "tandem_register_admitted_total",
+        "REGISTER requests that overload control admitted for a Raft commit. Refreshes that need no commit \
+         are not counted.",
+    ),
+    counter(
+        "tandem_register_deferred_total",
+        "REGISTER requests that overload control rejected with 503 and `Retry-After`.",
+    ),
+    gauge("tandem_register_in_flight", "Admitted REGISTER requests whose Raft commit is in progress."),
+    gauge("tandem_register_queue", "Admitted REGISTER requests that wait to start their Raft commit."),
+    gauge(
+        "tandem_register_rate",
+        "Registration commits per second, as last measured under saturation. Overload control computes \
+         `Retry-After` from this rate.",
+    ),
+    counter(
+        "tandem_qualify_asked_total",
+        "OPTIONS pings (qualify, NAT keepalive) sent to registered phones.",
+    ),
+    counter("tandem_qualify_unanswered_total", "OPTIONS pings that a registered phone did not answer."),
+    counter(
+        "tandem_qualify_skipped_total",
+        "OPTIONS pings that were due but not sent, for example because the node had no lease or was in a \
+         registration storm.",
+    ),
+    gauge("tandem_qualify_open", "OPTIONS pings that await a response."),
+    counter(
+        "tandem_auth_failures_total",
+        "SIP requests that failed digest authentication. `reason` is `unknown_domain`, `wrong_credentials` \
+         (wrong password or unknown extension) or `wrong_uri`.",
+    )
+    .by(&["reason"]),
+    counter(
+        "tandem_auth_stale_total",
+        "SIP requests that were challenged again with `stale=true` because their nonce was no longer valid.",
+    ),
+    counter(
+        "tandem_auth_dropped_total",
+        "SIP requests dropped without a response because their source is throttled or banned after failed \
+         logins.",
+    ),
+    counter("tandem_provision_fetched_total", "Provisioning files served to phones, by the phone's vendor.")
+        .by(&["vendor"]),
+    counter(
+        "tandem_provision_refused_total",
+        "Provisioning requests rejected with 404. `reason` is `unknown_phone`, `wrong_secret` or \
+         `no_extension`.",
+    )
+    .by(&["reason"]),
+];
+
+const SIP: &[Metric] = &[
+    counter(
+        "tandem_sip_requests_total",
+        "SIP requests received, including retransmissions. `transport` is `udp`, `tcp`, `tls`, `ws` or \
+         `wss`; an unknown `method` is `other`.",
+    )
+    .by(&["method", "transport"]),
+    counter(
+        "tandem_sip_requests_sent_total",
+        "SIP requests sent, by method, without the transaction layer's retransmissions.",
+    )
+    .by(&["method"]),
+    counter(
+        "tandem_sip_responses_total",
+        "SIP responses sent, by status code, without the transaction layer's retransmissions. Received \
+         responses are not counted.",
+    )
+    .by(&["code"]),
+    counter(
+        "tandem_sip_stray_responses_total",
+        "SIP responses received that matched no transaction and no OPTIONS ping.",
+    ),
+    counter(
+        "tandem_sip_passed_on_total",
+        "Received SIP messages that belong to another node's call, and are forwarded to that node.",
+    ),
+    gauge("tandem_sip_connections", "Open SIP connections (TCP, TLS and WebSocket)."),
+    counter(
+        "tandem_sip_connections_refused_total",
+        "SIP connections refused because a connection limit was reached.",
+    ),
+    counter("tandem_sip_malformed_total", "Received SIP messages that could not be parsed."),
+    counter(
+        "tandem_sip_malformed_unanswered_total",
+        "Malformed SIP requests that got no error response because the rate limit for such responses was \
+         reached.",
+    ),
+    counter(
+        "tandem_sip_unframed_total",
+        "Received SIP datagrams and streams that were too long or could not be split into messages.",
+    ),
+    counter(
+        "tandem_sip_partial_total",
+        "SIP connections closed because the peer did not complete a message in time.",
+    ),
+    counter(
+        "tandem_sip_too_short_total",
+        "Stateless UDP responses that were suppressed because they were more than three times the size of \
+         the request. This prevents traffic amplification.",
+    ),
+    counter(
+        "tandem_sip_dropped_total",
+        "Received SIP datagrams that the transport layer dropped because its queue was full.",
+    ),
+    counter(
+        "tandem_sip_overload_total",
+        "SIP messages dropped under overload: received messages that found the transaction layer's queue \
+         full, and outgoing requests for which no transaction could be created.",
+    ),
+    counter(
+        "tandem_sip_congested_total",
+        "Outgoing SIP messages that were not sent because the connection or socket was congested.",
+    ),
+    counter(
+        "tandem_sip_send_failures_total",
+        "Outgoing SIP messages that the transport layer could not send, for any reason except fencing.",
+    ),
+    counter(
+        "tandem_sip_fenced_total",
+        "Outgoing SIP messages that were suppressed because the lease under which they were created had \
+         ended (fencing).",
+    ),
+    counter("tandem_sip_no_lease_total", "SIP requests rejected with 503 because this node had no lease."),
+    counter(
+        "tandem_sip_no_quorum_total",
+        "SIP requests, such as new INVITEs, rejected with 503 because this node had no quorum. Emergency \
+         calls are exempt.",
+    ),
+];
+
+const RTP: &[Metric] = &[
+    gauge("tandem_rtp_sessions", "Open media sessions on this node."),
+    gauge(
+        "tandem_rtp_port_pairs_free",
+        "RTP/RTCP port pairs that are not in use, including those that are cooling down after a call.",
+    ),
+    counter(
+        "tandem_rtp_ports_exhausted_total",
+        "New calls for which no media session could be opened, usually because no RTP port pair was free.",
+    ),
+    counter(
+        "tandem_rtp_packets_total",
+        "Packets on the media ports, including RTCP. `dir` is `in` or `out`.",
+    )
+    .by(&["dir"]),
+    counter("tandem_rtp_octets_total", "Bytes of UDP payload on the media ports. `dir` is `in` or `out`.")
+        .by(&["dir"]),
+    counter(
+        "tandem_rtp_dropped_total",
+        "Received media packets that were not relayed: for example stray, duplicate, on hold, of an unknown \
+         payload type, or failing SRTP authentication.",
+    ),
+];
+
+const TRUNKS: &[Metric] = &[
+    gauge(
+        "tandem_trunk_registered",
+        "1 if this node's last attempt to register the trunk with its carrier succeeded, otherwise 0.",
+    )
+    .by(&["trunk"]),
+    gauge(
+        "tandem_books_wrong",
+        "Accounts whose balance, ledger and CDRs did not match in this node's last reconciliation. Any \
+         value above 0 is a fault.",
+    ),
+    counter(
+        "tandem_cdr_feed_failed_total",
+        "Failed attempts to deliver CDRs to a feed's server, by feed name. Tandem retries the delivery.",
+    )
+    .by(&["feed"]),
+];
+
+const RAFT: &[Metric] = &[
+    gauge("tandem_raft_leader", "1 if this node is the Raft leader, otherwise 0."),
+    gauge("tandem_raft_term", "The current Raft term on this node."),
+    gauge("tandem_raft_voters", "Voting members in the Raft configuration."),
+    gauge("tandem_raft_last_log", "The index of the last entry in this node's Raft log."),
+    gauge("tandem_raft_applied", "The index of the last Raft log entry that this node has applied."),
+    gauge(
+        "tandem_state_position",
+        "The Raft log position of the replicated state that this node's API serves.",
+    ),
+    counter(
+        "tandem_raft_applied_total",
+        "Proposals that this node has applied. One Raft log entry can hold many proposals.",
+    ),
+    histogram("tandem_raft_apply_seconds", "Seconds to apply one Raft log entry to the state machine."),
+    histogram(
+        "tandem_raft_entry_proposals",
+        "Proposals in each Raft log entry that this node appended as the leader.",
+    ),
+    counter(
+        "tandem_raft_early_elections_total",
+        "Elections that this node started before the election timeout, because a quorum reported the leader \
+         gone.",
+    ),
+    counter(
+        "tandem_leader_handovers_total",
+        "Attempts by this node to transfer leadership because it was unhealthy. `why` is `disk` (slow, full \
+         or failing) or `clock` (too far from the quorum's median).",
+    )
+    .by(&["why"]),
+    histogram(
+        "tandem_commit_seconds",
+        "Seconds from a proposal on this node until it was committed and applied here. Proposals that time \
+         out are not measured.",
+    ),
+    gauge(
+        "tandem_proposals_pending",
+        "This node's proposals that awaited their commit, sampled when the latest one was made.",
+    ),
+    counter(
+        "tandem_proposals_refused_total",
+        "Proposals that this node refused because too many were pending.",
+    ),
+    counter(
+        "tandem_proposals_resent_total",
+        "Batches of proposals that were sent again because the presumed leader did not accept them.",
+    ),
+    counter(
+        "tandem_proposals_unknown_total",
+        "Proposals that ended without an outcome, so that they may or may not have been applied. One \
+         timeout can be counted twice.",
+    ),
+    counter(
+        "tandem_feed_missed_total",
+        "Notifications of applied Raft log entries that an internal subscriber, such as an event stream, \
+         missed because it was too slow.",
+    ),
+];
+
+const STORAGE: &[Metric] = &[
+    gauge(
+        "tandem_storage_trouble",
+        "1 while this node's disk is in the state `kind`, otherwise 0. `kind` is `slow`, `full` or \
+         `failing`.",
+    )
+    .by(&["kind"]),
+    counter(
+        "tandem_storage_errors_total",
+        "Failed disk writes, including retries. `kind` is `full` or `failing`.",
+    )
+    .by(&["kind"]),
+    histogram(
+        "tandem_raft_log_sync_seconds",
+        "Seconds to write a batch to the Raft log and flush it to disk.",
+    ),
+    histogram("tandem_raft_log_merged", "Raft log writes that shared one disk flush."),
+    counter("tandem_raft_snapshots_built_total", "Raft snapshots that this node has written."),
+    counter(
+        "tandem_raft_snapshots_installed_total",
+        "Raft snapshots that this node has received from the leader and installed.",
+    ),
+    histogram("tandem_raft_snapshot_seconds", "Seconds to write a Raft snapshot to disk."),
+    gauge("tandem_raft_snapshot_bytes", "The size in bytes of the last Raft snapshot that this node wrote."),
+    counter(
+        "tandem_archive_records_total",
+        "Records (CDRs, events, audit records and ledger entries) appended to this node's archive.",
+    ),
+    gauge(
+        "tandem_archive_index_percent",
+        "Progress in percent of rebuilding the archive's index; 100 when no rebuild is running.",
+    ),
+    counter(
+        "tandem_archive_index_lost_total",
+        "Times that the archive's index failed, and was discarded to be rebuilt.",
+    ),
+    gauge(
+        "tandem_files",
+        "Replicated files on this node, such as prompts, voicemail, call recordings and rate decks.",
+    ),
+];
+
+const NODES: &[Metric] = &[
+    gauge("tandem_ready", "1 while this node has a quorum and accepts new calls, otherwise 0."),
+    gauge("tandem_quorum", "1 while this node is in contact with a quorum, otherwise 0."),
+    gauge(
+        "tandem_members_down",
+        "Cluster members that have no lease. In a cluster that does not use leases yet, members that do not \
+         respond to this node.",
+    ),
+    gauge(
+        "tandem_lease_remaining_seconds",
+        "Seconds until this node's lease expires unless it is renewed; 0 without a lease.",
+    ),
+    counter("tandem_lease_renewals_total", "Successful renewals of this node's lease."),
+    counter(
+        "tandem_lease_renewals_missed_total",
+        "Renewals of this node's lease that were still not applied when the next one was due.",
+    ),
+    gauge("tandem_node_epoch", "This node's lease epoch, which increases each time that its lease ends."),
+    counter(
+        "tandem_death_notices_total",
+        "Exit notices that this node received from another node's watchdog, reporting that the node's \
+         process died.",
+    ),
+    gauge(
+        "tandem_cluster_other_forks",
+        "Nodes recently seen running another fork of this cluster, after separate forced recoveries from \
+         quorum loss. Any value above 0 means split brain.",
+    ),
+    gauge(
+        "tandem_certificate_remaining_seconds",
+        "Seconds until this node's certificate for the cluster port expires. The node renews it \
+         automatically.",
+    ),
+    counter(
+        "tandem_rpc_refused_total",
+        "Incoming connections to the cluster port that failed the handshake.",
+    ),
+    counter(
+        "tandem_rpc_overload_total",
+        "Messages to another node that were refused because the send queue was full.",
+    ),
+    counter(
+        "tandem_rpc_dropped_total",
+        "One-way messages between nodes that were dropped because the peer was unreachable, or because this \
+         node had no handler for them.",
+    ),
+];
+
+const API: &[Metric] = &[
+    counter(
+        "tandem_api_requests_total",
+        "HTTP requests answered. `path` is the route pattern, or `none` if no route matched; an unknown \
+         `method` is `other`.",
+    )
+    .by(&["method", "path", "status"]),
+    histogram(
+        "tandem_api_request_seconds",
+        "Seconds until the response to an HTTP request began, by route pattern.",
+    )
+    .by(&["path"]),
+    counter(
+        "tandem_api_connections_cut_total",
+        "HTTP connections closed to make room for a new one at the connection limit.",
+    ),
+    counter(
+        "tandem_api_reads_waited_total",
+        "Disk reads of the API, such as CDR queries, that had to wait for other reads to finish.",
+    ),
+    counter("tandem_api_panics_total", "HTTP requests whose handler panicked. The client gets 500."),
+    gauge("tandem_api_streams", "Event streams that are open on this node."),
+    counter(
+        "tandem_api_streams_cut_total",
+        "Event streams closed because the client read too slowly, or to make room for a new one at the \
+         stream limit.",
+    ),
+    gauge(
+        "tandem_api_audits",
+        "Hangups requested through the API that are in progress or await their audit record.",
+    ),
+    counter(
+        "tandem_api_audits_refused_total",
+        "Hangup requests that the API refused because too many others awaited their audit record.",
+    ),
+];
+
+const ACTORS: &[Metric] = &[
+    gauge("tandem_actors", "Running actors. `kind` is `call` or `registration`.").by(&["kind"]),
+    counter(
+        "tandem_actor_restarts_total",
+        "Actor panics, each normally followed by a restart. `kind` is `call`, `registration`, `tenant`, \
+         `tenants`, `endpoint`, `follower` or `media`.",
+    )
+    .by(&["kind"]),
+    counter(
+        "tandem_actor_given_up_total",
+        "Call and registration actors that were not restarted because they panicked too often.",
+    ),
+    gauge(
+        "tandem_mailbox_depth",
+        "Received SIP messages that are queued for the transaction layer. `kind` is always `endpoint`.",
+    )
+    .by(&["kind"]),
+    counter(
+        "tandem_inbox_refused_total",
+        "Inputs to a call or registration actor that were refused because its queue was full.",
+    ),
+    counter(
+        "tandem_service_restarts_total",
+        "Restarts of a background service, such as `mail` or `sip-sockets`, after a panic.",
+    )
+    .by(&["service"]),
+    counter(
+        "tandem_job_tasks_total",
+        "Finished tasks of a background job. `service` is `billing-periods`, `calendars`, \
+         `calendar-status`, `cdr-feeds`, `cdr-files`, `invoices` or `mail`; `result` is `ok` or `error`.",
+    )
+    .by(&["service", "result"]),
+    counter("tandem_mails_sent_total", "E-mails that a mail relay accepted."),
+    counter(
+        "tandem_mails_refused_total",
+        "Failed attempts to send an e-mail, including those without a configured mail relay. Tandem retries \
+         the e-mail.",
+    ),
+    counter("tandem_calendars_failed_total", "Failed attempts to fetch or parse a calendar."),
+];

@@ -1,0 +1,142 @@
+//! The reference of the HTTP API: one page of operations, and one of their types.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::Page;
+use super::schema::{Schemas, in_api_types, kind, list, on_this_page, text};
+
+const ORIGIN: &str = "the OpenAPI document";
+
+const INTRODUCTION: &str = "\
+Every node serves the API on its `api.listen` address, and this reference as OpenAPI 3.1 at `/v1/openapi.json`. \
+[API types](api-types.md) describes the bodies.
+
+- **Authentication.** Send an [API token](../guide/tenants.md#api-tokens) as `Authorization: Bearer TOKEN`. Each \
+operation names the lowest [role](../guide/tenants.md#users-and-roles) that may use it.
+- **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem).
+- **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
+applied only once, at any node.
+- **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \
+position in `X-Tandem-Applied`.
+- **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page.
+
+Most reads accept `at_least` and `consistent`, and lists accept `limit` and `cursor`:";
+
+/// The query parameters that the page describes once.
+const COMMON: [&str; 4] = ["at_least", "consistent", "limit", "cursor"];
+
+/// The headings of tags whose name is not the usual term.
+const HEADINGS: [(&str, &str); 10] = [
+    ("appointments", "Scheduled calls"),
+    ("cdr_feeds", "CDR feeds"),
+    ("cdrs", "CDRs"),
+    ("config", "Apply and export"),
+    ("flows", "Call flows (IVR)"),
+    ("messages", "Voicemail and received faxes"),
+    ("money", "Billing"),
+    ("numbers", "Numbers (DIDs)"),
+    ("objects", "Prompts and other objects"),
+    ("rooms", "Conferences"),
+];
+
+fn heading(tag: &str) -> String {
+    let (first, rest) = tag.split_at(1);
+    let known = HEADINGS.iter().find(|(known, _)| *known == tag);
+    known.map_or_else(|| first.to_uppercase() + &rest.replace('_', " "), |(_, heading)| (*heading).to_owned())
+}
+
+fn entries<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
+    value.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
+}
+
+pub(super) fn operations() -> Page {
+    let mut by_heading: BTreeMap<String, Vec<(String, &Value)>> = BTreeMap::new();
+    for (path, item) in entries(tandem_api::published_openapi(), "/paths") {
+        for (verb, operation) in entries(item, "") {
+            let tag =
+                operation.pointer("/tags/0").and_then(Value::as_str).expect("every operation has a tag");
+            by_heading
+                .entry(heading(tag))
+                .or_default()
+                .push((format!("{} {path}", verb.to_uppercase()), operation));
+        }
+    }
+    let mut page = Page::new("HTTP API", ORIGIN);
+    page.text(INTRODUCTION);
+    let parameters =
+        || by_heading.values().flatten().flat_map(|(_, operation)| list(operation, "parameters"));
+    let common =
+        COMMON.map(|name| parameters().find(|parameter| text(parameter, "name") == name).expect(name));
+    page.table(["Parameter", "Type", "Meaning"], common.map(parameter_row));
+    for (heading, operations) in &by_heading {
+        page.heading(2, heading);
+        operations.iter().for_each(|(route, operation)| describe(&mut page, route, operation));
+    }
+    page
+}
+
+fn describe(page: &mut Page, route: &str, operation: &Value) {
+    page.heading(3, &format!("`{route}`"));
+    page.text(&format!("{}. {}", text(operation, "summary"), text(operation, "description")));
+    let mut facts = vec![match text(operation, "x-minimum-role") {
+        "" => "- Role: none; no token is needed".to_owned(),
+        role => format!("- Role: `{role}`"),
+    }];
+    facts.extend(bodies(operation, "/requestBody/content").map(|body| format!("- Request: {body}")));
+    for (status, response) in entries(operation, "/responses").filter(|(status, _)| *status != "default") {
+        let description = Some(text(response, "description").to_owned()).filter(|text| text != "Success");
+        let parts: Vec<String> = description.into_iter().chain(bodies(response, "/content")).collect();
+        facts.push(format!("- Response {status}: {}", parts.join("; ").replace('\n', " ")));
+    }
+    page.text(&facts.join("\n"));
+    let is_own =
+        |parameter: &&Value| text(parameter, "in") != "path" && !COMMON.contains(&text(parameter, "name"));
+    page.table(
+        ["Parameter", "Type", "Meaning"],
+        list(operation, "parameters").iter().filter(is_own).map(parameter_row),
+    );
+}
+
+/// Describes each media type of a request or response.
+fn bodies<'a>(owner: &'a Value, pointer: &str) -> impl Iterator<Item = String> + use<'a> {
+    entries(owner, pointer).map(|(media_type, content)| match content.get("schema") {
+        Some(schema) if media_type == "application/json" => kind(schema, &in_api_types),
+        Some(schema) if schema.get("$ref").is_some() => {
+            format!("`{media_type}` of {}", kind(schema, &in_api_types))
+        }
+        _ => format!("`{media_type}`"),
+    })
+}
+
+fn parameter_row(parameter: &Value) -> [String; 3] {
+    let schema = parameter.get("schema").unwrap_or(&Value::Null);
+    let header = if text(parameter, "in") == "header" { " header" } else { "" };
+    let mut meaning = text(parameter, "description").to_owned();
+    for (key, label) in [("default", "Default"), ("maximum", "Maximum")] {
+        meaning.extend(schema.get(key).map(|value| format!(" {label}: `{value}`.")));
+    }
+    [format!("`{}`{header}", text(parameter, "name")), kind(schema, &in_api_types), meaning]
+}
+
+pub(super) fn types() -> Page {
+    let schemas = Schemas::of_api();
+    let mut configuration = Vec::new();
+    schemas.used_by(schemas.get("ConfigFile"), &mut configuration);
+    let mut page = Page::new("API types", ORIGIN);
+    page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order.");
+    for name in schemas.names().filter(|name| !name.starts_with("List_")) {
+        page.heading(2, name);
+        if name != "ConfigFile" && !configuration.contains(&name) {
+            schemas.write(&mut page, schemas.get(name), &on_this_page);
+            continue;
+        }
+        let mut fields = schemas.fields(schemas.get(name));
+        fields.retain(|field| field.schema.get("readOnly").is_some());
+        let addition = if fields.is_empty() { "" } else { " Responses also have these fields:" };
+        page.text(&format!("See {}.{addition}", super::resources::link_to(&schemas, name)));
+        schemas.write_fields(&mut page, fields, &on_this_page);
+    }
+    page
+}

@@ -1,0 +1,268 @@
+//! The reference of the event stream. `tests/surface.rs` fails if the code has an event that is missing here.
+
+use super::schema::{Schemas, in_api_types};
+use super::{Page, code_list};
+
+const INTRODUCTION: &str = "\
+    Tandem publishes events as Server-Sent Events (SSE) on two routes. `GET /v1/events` has the events of \
+    all tenants and of the cluster, and requires an operator token. `GET /v1/tenants/{tenant}/events` has \
+    one tenant's events, and is open to operators, the tenant's reseller, and its administrators and \
+    supervisors. A supervisor who is limited to certain queues gets the `queue.*` events of those queues \
+    only.\n\n\
+    Each message has the event's ID in the SSE field `id`, its name in `event`, and a JSON object in `data`. \
+    Except in `reset`, the object always has `id`, `event`, `at` (an RFC 3339 time) and `tenant`; the tables \
+    list the additional fields. `tenant` is `null` in events that only operators see, such as those about \
+    nodes, trunks and bans.\n\n\
+    A stream delivers each event once, in the order of the Raft log, and starts with the next event that \
+    occurs. To resume a stream, send the last ID that you received, such as `120.0`, in the `Last-Event-ID` \
+    header or the `last_event_id` query parameter. IDs are the same on all nodes, so you can resume at any \
+    node. The node first sends the missed events from its archive, then live ones. Events in the archive do \
+    not expire. If the archive nevertheless does not reach back to the ID, the node sends `reset` and ends \
+    the stream.\n\n\
+    A node buffers 1,024 events for each client, and closes the stream if that buffer stays full for 20 s. \
+    It also closes a stream when the token is deleted or the node shuts down. A node serves at most 256 \
+    streams; a further one evicts the oldest stream of the token that has the most. Reconnect with \
+    `Last-Event-ID` to continue without loss. An idle stream carries an SSE comment every 10 s as a \
+    keepalive.";
+
+/// An event's name, its meaning, and the optional fields of `EventView` that it has.
+type Event = (&'static str, &'static str, &'static [&'static str]);
+
+const GROUPS: &[(&str, &[Event])] = &[
+    ("Calls", CALLS),
+    ("Call recording", RECORDING),
+    ("Queues and agents", QUEUES),
+    ("Conferences", CONFERENCES),
+    ("Registrations and bans", REGISTRATIONS),
+    ("Tenants, billing and fraud detection", TENANTS),
+    ("Trunks", TRUNKS),
+    ("Nodes", NODES),
+    ("The stream", STREAM),
+];
+
+const CALLS: &[Event] = &[
+    ("call.created", "Tandem created a call.", &["call"]),
+    ("call.ringing", "The call's destination is ringing.", &["call"]),
+    ("call.answered", "The call was answered.", &["call"]),
+    ("call.held", "A party put the call on hold.", &["call"]),
+    ("call.resumed", "The call was taken off hold.", &["call"]),
+    (
+        "call.ended",
+        "The call ended. `cause` is the [hangup cause](cdrs.md) of its last attempt, such as \
+         `normal_clearing` or `busy`.",
+        &["call", "cause"],
+    ),
+    (
+        "call.refused",
+        "Tandem rejected an INVITE without creating a call, and wrote a CDR. `cause` is the [hangup \
+         cause](cdrs.md), such as `unknown_number` or `no_credit`.",
+        &["call", "cause"],
+    ),
+    (
+        "call.moved",
+        "The call moved from `from_node` to the node in `call.node`, in a failover or a drain.",
+        &["call", "from_node"],
+    ),
+    (
+        "call.observed",
+        "A supervisor started to monitor, whisper to or barge in on an agent's call, or changed the mode. \
+         `call` is the supervisor's own call.",
+        &["call", "agents"],
+    ),
+    (
+        "call.unobserved",
+        "A supervisor stopped monitoring an agent's call, or took the call over. `call` is the supervisor's \
+         own call.",
+        &["call", "agents"],
+    ),
+    ("appointment.due", "A scheduled call is due, and `node` originates it.", &["appointment", "node"]),
+    (
+        "appointment.missed",
+        "A scheduled call was not answered, or its fax failed, and Tandem does not retry it.",
+        &["appointment"],
+    ),
+];
+
+const RECORDING: &[Event] = &[
+    ("recording.started", "Tandem started or resumed recording the call.", &["call"]),
+    ("recording.stopped", "Tandem stopped recording the call.", &["call"]),
+    (
+        "recording.refused",
+        "A recording did not start, or was cut off at a limit. `cause` is `recordings at once`, `recorded \
+         minutes`, `storage` or `not allowed`.",
+        &["call", "cause"],
+    ),
+];
+
+const QUEUES: &[Event] = &[
+    ("queue.joined", "A caller joined the queue.", &["call", "queue"]),
+    ("queue.offered", "The queue is ringing these agents for the caller.", &["call", "queue", "agents"]),
+    ("queue.missed", "These agents did not answer the offered call.", &["call", "queue", "agents"]),
+    ("queue.answered", "An agent answered the call.", &["call", "queue", "agents"]),
+    (
+        "queue.served",
+        "The agent who answered has left the call, and any wrap-up time begins.",
+        &["call", "queue", "agents"],
+    ),
+    (
+        "queue.turned_away",
+        "The queue rejected the caller or ended the wait. `cause` is `full` or `timeout`.",
+        &["call", "queue", "cause"],
+    ),
+    ("queue.left", "The caller left the queue unanswered, and the call flow continues.", &["call", "queue"]),
+    ("queue.abandoned", "The caller hung up while waiting.", &["call", "queue"]),
+    (
+        "queue.callback",
+        "The caller requested a callback and hung up. Tandem calls back when the caller reaches the head of \
+         the queue.",
+        &["call", "queue"],
+    ),
+    (
+        "queue.returned",
+        "The caller answered the callback, and waits at the former position.",
+        &["call", "queue"],
+    ),
+    (
+        "agent.paused",
+        "An agent paused. `cause` is the pause reason, and is absent if none was given.",
+        &["extension", "cause"],
+    ),
+    ("agent.left", "An agent logged out of the queues.", &["extension"]),
+    ("agent.back", "An agent logged in or ended a pause.", &["extension"]),
+];
+
+const CONFERENCES: &[Event] = &[
+    ("room.entered", "A participant joined the conference.", &["call", "room"]),
+    ("room.left", "A participant left the conference.", &["call", "room"]),
+    ("room.muted", "A participant was muted.", &["call", "room"]),
+    ("room.unmuted", "A participant was unmuted.", &["call", "room"]),
+    ("room.locked", "The conference was locked, and admits no new participants.", &["call", "room"]),
+    ("room.opened", "The conference was unlocked.", &["call", "room"]),
+    ("room.turned_away", "A caller was not admitted because the conference is full.", &["call", "room"]),
+    (
+        "room.over",
+        "The conference ended for this participant, because the paging party or the tenant's last extension \
+         left.",
+        &["call", "room"],
+    ),
+];
+
+const REGISTRATIONS: &[Event] = &[
+    ("registration.added", "A phone registered a new binding. A refresh emits no event.", &["registration"]),
+    ("registration.changed", "An existing binding has a new contact, connection or node.", &["registration"]),
+    (
+        "registration.removed",
+        "A binding was removed. `cause` is `unregistered`, `expired`, `connection_lost` or `removed` (the \
+         extension was deleted or its password changed).",
+        &["registration", "cause"],
+    ),
+    (
+        "registration.refused",
+        "A phone failed authentication, for the first time or after at least 10 minutes without a failure. \
+         `cause` is `unknown_domain`, `unknown_extension` or `wrong_password`.",
+        &["user", "address", "cause"],
+    ),
+    ("ban.added", "Tandem banned a host after too many failed logins.", &["address"]),
+    ("ban.lifted", "A host's ban expired, or an operator lifted it.", &["address"]),
+];
+
+const TENANTS: &[Event] = &[
+    (
+        "tenant.changed",
+        "The tenant was created, or its settings or one of its resources, such as an extension or DID, \
+         changed.",
+        &[],
+    ),
+    ("tenant.removed", "The tenant was deleted.", &[]),
+    (
+        "limit.hit",
+        "A limit was reached. `limit` names it: `calls`, `calls of one extension`, `calls_per_second`, \
+         `registrations`, a spend limit (ending in `spending`) or a PIN retry limit (starting with `tries \
+         of the PIN`).",
+        &["limit"],
+    ),
+    ("account.low", "The tenant's balance fell below the account's `warn_below`.", &["balance"]),
+    (
+        "extension.suspected",
+        "An extension reached half of a fraud threshold. `cause` is `many_calls`, `new_countries`, \
+         `barred_numbers`, `calls_at_once` or `high_cost`.",
+        &["extension", "cause"],
+    ),
+    (
+        "extension.blocked",
+        "Fraud detection blocked the extension's outbound calls. `cause` has the same values as in \
+         `extension.suspected`.",
+        &["extension", "cause"],
+    ),
+    ("extension.unblocked", "The block on the extension's outbound calls was lifted.", &["extension"]),
+];
+
+const TRUNKS: &[Event] = &[
+    (
+        "trunk.demoted",
+        "A trunk performs badly, and routing temporarily tries it last. `cause` is `few_taken` (it accepts \
+         under half of its calls), `few_answered` (low ASR), `slow_to_ring` (high PDD), `poor_sound` (low \
+         MOS) or `false_answers` (false answer supervision).",
+        &["trunk", "cause"],
+    ),
+    ("trunk.restored", "The trunk's demotion ended.", &["trunk"]),
+];
+
+const NODES: &[Event] = &[
+    ("node.up", "A node acquired a lease, at its first start or after it was down.", &["node"]),
+    ("node.serving", "A node's SIP sockets are open.", &["node"]),
+    (
+        "node.down",
+        "A node's lease ended. `cause` is `expired` (not renewed), `goodbye` (clean shutdown), `restarted` \
+         or `died` (its process is known to have exited).",
+        &["node", "cause"],
+    ),
+    (
+        "node.fenced",
+        "A node's lease expired without proof that its process exited, so the node may still be running. \
+         `cause` is always `expired`, and `node.down` follows.",
+        &["node", "epoch", "cause"],
+    ),
+    (
+        "node.returned",
+        "A node that had lost its lease holds one again. This event follows its `node.up`.",
+        &["node", "epoch", "restarted"],
+    ),
+    ("node.draining", "A node began to drain, and takes no new calls.", &["node"]),
+    ("node.undrained", "A node is no longer draining.", &["node"]),
+    ("node.removed", "A node was removed from the cluster.", &["node"]),
+    (
+        "address.moved",
+        "A service address moved from `from_node` to `node`.",
+        &["address", "node", "from_node"],
+    ),
+];
+
+const STREAM: &[Event] = &[(
+    "reset",
+    "The events after `Last-Event-ID` are no longer in the archive, and the stream ends. Reload the \
+         lists that you track, then resume from the event ID in `oldest`, which is this event's only field.",
+    &["oldest"],
+)];
+
+pub(super) fn page() -> Page {
+    let schemas = Schemas::of_api();
+    let known: Vec<&str> =
+        schemas.fields(schemas.get("EventView")).into_iter().map(|field| field.name).collect();
+    let mut page = Page::new("Events", "src/reference/events.rs and the OpenAPI document");
+    page.text(INTRODUCTION);
+    let row = |(name, meaning, fields): &Event| {
+        assert!(
+            *name == "reset" || fields.iter().all(|field| known.contains(field)),
+            "{name}: unknown field"
+        );
+        [format!("`{name}`"), (*meaning).to_owned(), code_list(*fields)]
+    };
+    for (title, events) in GROUPS {
+        page.heading(2, title);
+        page.table(["Event", "Meaning", "Fields"], events.iter().map(row));
+    }
+    page.heading(2, "Fields");
+    schemas.write_fields(&mut page, schemas.fields(schemas.get("EventView")), &in_api_types);
+    page
+}
